@@ -23,12 +23,15 @@ _ERROR = re.compile(
     r"still waiting on|\balert\b| [CE] \| ",
     re.IGNORECASE,
 )
+# Only a leader logs this. Newer versions then add "leaderelection lost" (cmd/kube-controller-manager/app).
+LEADER_FAILED = r'"Error (starting|building) controllers"'
 # How a Go program says why it exits, the most specific first: zap and logrus, the runtime, klog, cobra, and others.
 _EXIT_REASONS = tuple(
     re.compile(pattern)
     for pattern in (
         r'level"?[:=]"?(panic|fatal)',
         r"^(panic|fatal error): ",
+        LEADER_FAILED,
         r'^F\d{4} |"command failed"| C \| |\[FATAL\]|^flag provided but not defined',
         r"^(Error|error|containerd): ",
         # etcd logs this as a warning, and then dozens of lines of its shutdown (run in server/etcdserver/server.go).

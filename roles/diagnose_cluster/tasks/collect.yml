@@ -30,13 +30,15 @@
 
 - name: Remove the test pods
   kubeops.cluster.node_step:
-    function: health/pod_test.py:remove
+    function: health/diagnosis.py:end_test
     inputs: {started: "{{ __diagnose_cluster_pods }}"}
+    per_host: {collected: __diagnose_cluster_evidence, probed: __diagnose_cluster_paths}
+  register: __diagnose_cluster_ended
   run_once: true
 
-- name: Collect evidence again if test pods have failed, or have waited for a recovery
+- name: Collect evidence again if it does not explain the test, or if that has waited for a recovery
   ansible.builtin.include_tasks: evidence.yml
-  when: __diagnose_cluster_after_outage | bool or __diagnose_cluster_pods.without_pods.failed | default({}) | length > 0
+  when: __diagnose_cluster_after_outage | bool or __diagnose_cluster_ended.unexplained
 
 - name: Find the components that fail
   kubeops.cluster.role_plan:

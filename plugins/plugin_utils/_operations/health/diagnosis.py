@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping
-from typing import Any, cast
+from typing import Any, TypedDict, cast
 
 from ....module_utils._core import clock
 from ....module_utils._core.finding import some
@@ -16,7 +16,7 @@ from ....module_utils._health.diagnosis import parts
 from ....module_utils._network.load_balancer.model import LOOPBACK
 from ....module_utils._operations.repair.model import CONTROLLER_MANAGER, KUBELET, RUNTIME, SCHEDULER
 from ..._inventory.cluster_nodes import cluster_nodes
-from ..._rules.diagnosis import migrating, rank
+from ..._rules.diagnosis import located, migrating, rank
 from ..._rules.diagnosis.model import ENDPOINT, Evidence, NetworkObjects, Node
 from ..._run import commands, migration, observed
 from ..._run.control_plane import ControlPlanes
@@ -32,6 +32,12 @@ from . import pod_test
 
 OWN_PREFIX = "diagnose_cluster_"
 INLINE_VARIABLES = "Add this run's -e options to these commands. They are not repeated, because they can be secret."
+
+
+class Ended(TypedDict):
+    """unexplained: test pods have failed, and the evidence from before their start does not say why."""
+
+    unexplained: bool
 
 
 def evidence(host: Host) -> dict[str, Any]:
@@ -89,7 +95,26 @@ def _without_leader(host: Host, collected: PerHost) -> str:
     for name in (CONTROLLER_MANAGER, SCHEDULER):
         if name in stale or all(name in (one.get("survey") or {}).get("failing", ()) for one in evidence):
             return f"no {name} works"
-    return ""
+    # A standby looks healthy with a flag that ends each leader.
+    seen = gathered(host, collected, NO_RESULTS)
+    exits = any(node.crashed(CONTROLLER_MANAGER) for node in seen.control_planes)
+    return f"no {CONTROLLER_MANAGER} stays the leader" if exits and seen.cluster.get("steady_leader") == "" else ""
+
+
+def end_test(
+    control_planes: ControlPlanes,
+    host: Host,
+    options: Mapping[str, Any],
+    *,
+    started: Result,
+    collected: PerHost,
+    probed: PerHost,
+) -> Ended:
+    """Remove the test pods."""
+    pod_test.remove(control_planes, host, options, started=started)
+    failed = (started.get("without_pods") or {}).get("failed")
+    causes = rank.ranked(gathered(host, collected, probed)) if failed else ()
+    return {"unexplained": any(cause.kind == f"test.{located.START}" for cause in causes)}
 
 
 def _runs_pods(answer: Result) -> bool:
@@ -287,5 +312,6 @@ def conclude(host: Host, *, collected: PerHost, probed: PerHost, compared: PerHo
 STEPS: Steps = {
     "evidence": on_demand("diagnose_cluster", "node_evidence", evidence),
     "diagnosis_pods": procedure("diagnose_cluster", start_pods),
+    "diagnosis_end": procedure("diagnose_cluster", end_test),
     "pod_paths": on_demand("diagnose_cluster", "node_paths", paths),
 }

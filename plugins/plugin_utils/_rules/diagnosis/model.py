@@ -214,9 +214,14 @@ class Node:
         return self.has_manifest(component) and bool(self.containers) and not self.container(component)
 
     def restarting(self, name: str) -> bool:
-        """Whether etcd or the API server has crashed recently, and has been started again but does not work."""
+        """Whether a component has crashed recently, and has been started again but does not work."""
+        crashes = [line["text"] for line in self.container(name).get("crash") or () if line["age"] <= RECENT_SECONDS]
+        if name == CONTROLLER_MANAGER:  # it looks healthy while it waits for its next turn as the leader
+            return any(re.search(logs.LEADER_FAILED, line) for line in crashes) and not self.cluster.get(
+                "steady_leader"
+            )
         works = {ETCD: not self.etcd.get("error"), API_SERVER: self.api_ready}.get(name, True)
-        return not works and any(line["age"] <= RECENT_SECONDS for line in self.container(name).get("crash") or ())
+        return not works and bool(crashes)
 
     def crashed(self, name: str) -> bool:
         """Whether the container has exited, or is between two crashes."""

@@ -7,6 +7,7 @@ from datetime import datetime
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis import containers
+from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import logs
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis import booting, rank, rules_etcd
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.model import Evidence, Node
 
@@ -42,8 +43,8 @@ def test_a_stopped_cluster_only_needs_a_start():
 @pytest.mark.parametrize(("age", "quoted"), [(27, False), (40, True), (300, True)])
 def test_an_error_about_a_replaced_file_is_no_evidence(age, quoted):
     path = "/etc/kubernetes/manifests/kube-scheduler.yaml"
-    logs = {"kubelet": [{"age": 40, "text": f'"Could not process manifest file" err="{path}: yaml"'}]}
-    node = Node("cp1", "cp1", observed={"logs": logs, "survey": {"files": {path: {"age": age}}}})
+    lines = {"kubelet": [{"age": 40, "text": f'"Could not process manifest file" err="{path}: yaml"'}]}
+    node = Node("cp1", "cp1", observed={"logs": lines, "survey": {"files": {path: {"age": age}}}})
     assert bool(node.search("kubelet", "manifest")) is quoted
 
 
@@ -69,3 +70,19 @@ def test_a_crash_counts_while_the_runtime_lists_the_container_as_running(tmp_pat
     monkeypatch.setattr(containers, "_listed", lambda: {"etcd": {"running": True, "attempt": attempt}})
     node = Node("cp3", "cp3", observed={"containers": containers.collect(0), "etcd": {"error": error}})
     assert ("permanently removed" in rules_etcd.damage_line(node)) is bool(error)
+
+
+@pytest.mark.parametrize(
+    ("line", "leader", "crashed"),
+    [
+        ('E0108 19:55:51 1 controllermanager.go:250] "Error starting controllers" err="gone.key"', "", True),
+        ('E0108 19:55:51 1 controllermanager.go:278] "Error building controllers" err="gone.key"', "", True),
+        ('E0108 19:55:51 1 controllermanager.go:278] "Error building controllers" err="gone.key"', "cp1", False),
+        ("Error: unable to load configmap based request-header-client-ca-file", "", False),
+    ],
+)
+def test_a_standby_that_has_just_failed_as_the_leader(line, leader, crashed):
+    reason = logs.exit_reason([line, 'E0108 19:55:52 1 controllermanager.go:368] "leaderelection lost/stopped"'])
+    manager = {"running": True, "crash": [{"age": 20, "text": reason}]}
+    observed = {"containers": {"kube-controller-manager": manager}, "cluster": {"steady_leader": leader}}
+    assert reason == line and Node("cp1", "cp1", observed=observed).crashed("kube-controller-manager") is crashed
