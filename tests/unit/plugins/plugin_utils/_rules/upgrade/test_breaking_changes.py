@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.kubeops.cluster.plugins.module_utils._health.upgrade import breaking
+from ansible_collections.kubeops.cluster.plugins.module_utils._health.upgrade import breaking, settings
 
 from .test_gates import NODES, Data, healthy_cluster, healthy_node, planned
 
@@ -86,6 +86,17 @@ def test_ingress_nginx(image: str, expected: str) -> None:
 def test_a_feature_gate_that_1_38_removes() -> None:
     worker = {"gates": {"kubelet": {"DynamicResourceAllocation": True}}}
     assert [status("removed.feature_gates", one, {}, worker) for one in ("1.37.3", "1.38.0")] == ["ok", "error"]
+
+
+@pytest.mark.parametrize(
+    ("gate", "expected"), [("CPUManager=true", "error"), ('"CPUManager=true"', "error"), ("", "ok")]
+)
+def test_quotes_hide_no_removed_feature_gate(gate: str, expected: str) -> None:
+    unit = "ExecStart={ path=/usr/bin/kubelet ; argv[]=/usr/bin/kubelet $KUBELET_EXTRA_ARGS ; pid=1 }\n"
+    unit += "EnvironmentFiles=/etc/default/kubelet (ignore_errors=yes)\n"
+    options = settings.kubelet_options("", [unit, f"KUBELET_EXTRA_ARGS=--node-ip=10.9.0.2 --feature-gates={gate}\n"])
+    worker = {"gates": {"kubelet": settings.kubelet_gates([], options)}}
+    assert status("removed.feature_gates", "1.36.3", {}, worker) == expected
 
 
 PROFILE = "profiles:\n- plugins:\n    filter:\n      {}:\n      - name: EBSLimits\n"
