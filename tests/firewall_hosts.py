@@ -23,6 +23,8 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis i
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.model import Cause, Evidence, Node
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.remedy import Fix
 
+from tests.live_hosts import require_undone
+
 CP1, W1, STRANGER, POD = "10.9.0.1", "10.9.0.2", "10.9.0.3", "10.244.1.2"
 SECONDS = 0.3
 SETUP = {
@@ -92,6 +94,8 @@ def main(host: str, fault: str) -> dict[str, Any]:
     works, causes = hosts.diagnose()
     found = {"works": works, "causes": [f"{one.hosts[0]}: {one.what}: {one.evidence[0]}" for one in causes]}
     if causes and (command := causes[0].fix.command) and (undo := causes[0].fix.undo):
+        enter(hosts.pids[host])
+        require_undone(command.steps)
         hosts.sh(host, *command.words)
         found.update(command=command.words, repaired=hosts.diagnose() == (True, []), open=hosts.admits_stranger())
         hosts.sh(host, *undo.words)

@@ -12,6 +12,7 @@ import os
 import socket
 import subprocess
 import sys
+import tempfile
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
@@ -19,8 +20,11 @@ from dataclasses import dataclass, field
 from itertools import product
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import yaml
+from ansible_collections.kubeops.cluster.plugins.module_utils._core import paths
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Programs, Runner
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis import network
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis.live import network as live
@@ -31,6 +35,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._network.reachabil
     probe_reachability,
     try_tcp,
 )
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations import network_change
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis import rank
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.model import (
     KUBELET_PORT,
@@ -39,7 +44,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.m
     Node,
     PodTest,
 )
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.remedy import SHELL
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.remedy import SHELL, Command, Step
 
 NODES = {"cp1": 1, "w1": 2, "w2": 3}
 PORT, SECONDS = 8080, 0.15
@@ -61,6 +66,14 @@ ip link add BRIDGE address 02:00:00:00:02:0$N up type bridge; ip address add 10.
 ip link add veth$N up mtu $MTU master BRIDGE type veth peer eth0 address 02:00:00:00:03:0$N mtu $MTU netns $POD
 """
 POD = "ip address add 10.244.$N.2/24 dev eth0; ip link set eth0 up; ip route add default via 10.244.$N.1"
+# What a repair can change, without what the kernel derives from it a moment later.
+STATE = """
+ip -4 route show table all | sed 's/ linkdown//'; ip -6 route | grep -v fe80 || true; ip rule; ip -6 rule
+ip -4 -oneline address | cut -d' ' -f2-7
+ip -oneline link | sed -E 's/(NO-CARRIER,|,LOWER_UP| state \\S+| qdisc \\S+)//g'
+ip neighbor show nud permanent; bridge fdb | grep dst || true; nft --stateless list ruleset 2>/dev/null
+grep . /proc/sys/net/ipv4/conf/*/forwarding /proc/sys/net/ipv4/conf/*/arp_ignore /proc/sys/net/ipv6/conf/all/forwarding
+"""
 NETWORKS = {
     "bridge": "for M in $PEERS; do ip route add 10.244.$M.0/24 via $NET.$M proto 147; done",
     "flannel": """
@@ -238,13 +251,39 @@ class Cluster:
         commands = (one for one in (cause.fix.command, cause.fix.then) if one and one.kind == SHELL)
         for command in (one for one in commands if not one.words[0].startswith("firewall-cmd")):
             for host in command.on or [host for host in cause.hosts if host in NODES]:
+                if command.repairs and command is cause.fix.command:
+                    self.interrupt(host, command)
                 self.sh(host, command.words[0] if command.repairs else f"({command.words[0]}) >/dev/null || true")
         self.forget()
+
+    def interrupt(self, host: str, command: Command) -> None:
+        """The module takes the command back if its last step fails after it has had its effect."""
+        assert command.steps and all(step.undo and step.shows for step in command.steps), command
+        if not self.prefix:  # ufw's files are those of a node only in sh
+            enter(self.pids[host])
+            require_undone(command.steps)
 
     def forget(self) -> None:
         """What a host has learned expires by itself."""
         for host in self.pids:
             self.sh(host, "ip neighbor flush all; ip route flush cache")
+
+
+def require_undone(steps: tuple[Step, ...]) -> None:
+    def state() -> list[str]:
+        return sorted(subprocess.check_output(["sh", "-ec", STATE], text=True).splitlines())
+
+    before, given = state(), [{"run": step.command, "undo": step.undo, "shows": step.shows} for step in steps]
+    given[-1]["run"] += " && exit 77"
+    said = ""
+    with tempfile.TemporaryDirectory() as directory, mock.patch.object(paths, "RUN", directory):
+        try:
+            network_change.apply(Runner(Programs()), given, [], 60)
+        except KubeopsError as failure:
+            said = f"{failure.what} {failure.seen}"
+    assert "was undone" in said and "exit code 77" in said, said
+    after = state()
+    assert after == before, set(after) ^ set(before)
 
 
 def error(address: str, size: int) -> str:
@@ -276,7 +315,6 @@ def damaged(plugin: str, fault: str) -> dict[str, Any]:
     result["causes"] = list(map(plain, causes))
     command = causes[0].fix.command if causes else None
     if command and command.kind == SHELL and command.repairs:
-        assert command.steps, "the command would not undo itself"
         cluster.run(causes[0])
         result["works"].append(cluster.works())
         result["left"] = [one.what for one in cluster.diagnose()]

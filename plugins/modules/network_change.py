@@ -14,7 +14,7 @@ version_added: 1.2.0
 author: kubeops.cluster contributors (@kubeops)
 description:
   - Runs the commands that C(diagnose_cluster) prints for routes, addresses, interfaces, sysctls and firewalls.
-  - The node undoes them if one fails, if a peer stops responding, or if Ansible cannot log in again in time.
+  - The node undoes them if one fails or is interrupted, if a peer stops responding, or if Ansible cannot log in again.
 options:
   steps:
     description: The commands, in their order.
@@ -27,8 +27,13 @@ options:
         type: str
         required: true
       undo:
-        description: The shell command that takes it back.
+        description: The shell command that takes it back, also if only a part of it is done.
         type: str
+        required: true
+      shows:
+        description: A shell command that prints what the step changes. While its output is the same, nothing is undone.
+        type: str
+        required: true
   peers:
     description: Each as C(ADDRESS:PORT). Those that respond before the change must respond after it.
     type: list
@@ -62,7 +67,7 @@ OPTIONS: dict[str, Any] = {
         "type": "list",
         "elements": "dict",
         "default": [],
-        "options": {"run": {"type": "str", "required": True}, "undo": {"type": "str"}},
+        "options": {name: {"type": "str", "required": True} for name in ("run", "undo", "shows")},
     },
     "peers": {"type": "list", "elements": "str", "default": []},
     "seconds": {"type": "int", "default": 60},

@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 import re
 import shlex
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -20,13 +20,27 @@ _TEMPLATE = re.compile(r"\{[{%#]")
 
 
 @dataclass(frozen=True)
+class Step:
+    """A shell command. undo: empty if there is nothing to take back. shows: prints what it changes."""
+
+    command: str
+    undo: str = ""
+    shows: str = ""
+
+    @property
+    def inverse(self) -> Step:
+        """The step that takes it back."""
+        return Step(self.undo, self.command, self.shows)
+
+
+@dataclass(frozen=True)
 class Command:
     """A command before it is known on which hosts its cause was found.
 
     words: a playbook and its options, a module, a script, or the calls of kubectl.
     variables: extra variables or the module's options, as JSON.
     repairs: False if it only reads. limit: whether a playbook is limited to the hosts. on: other hosts for a script.
-    steps: of a script that changes a node's network, each with its undo. The module network_change runs them.
+    steps: of a script that changes a node's network, as the module network_change takes them.
     """
 
     kind: str
@@ -35,7 +49,7 @@ class Command:
     repairs: bool = True
     limit: bool = False
     on: tuple[str, ...] = ()
-    steps: tuple[tuple[str, str], ...] = ()
+    steps: tuple[Step, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -79,7 +93,7 @@ class Access:
         if command.kind == KUBECTL:
             return self.commands.kubectl(self.api_host, *command.words, server=self.api_url)
         if command.steps:
-            steps = [{"run": run, **({"undo": undo} if undo else {})} for run, undo in command.steps]
+            steps = [{"run": step.command, "undo": step.undo, "shows": step.shows} for step in command.steps]
             options = json.dumps({"steps": steps, "peers": self.peers})
             return shlex.join(["ansible", ",".join(hosts), *self.commands.options, "-m", NETWORK_CHANGE, "-a", options])
         return self.commands.shell(hosts, *command.words)
@@ -108,12 +122,6 @@ def module(module_name: str, host: str, /, **options: str) -> Command:
 def shell(script: str) -> Command:
     """A script that repairs the affected hosts."""
     return Command(SHELL, (script,))
-
-
-def network_change(steps: Iterable[tuple[str, str]]) -> Command:
-    """Commands for the affected hosts' network. They are undone unless SSH and the peers still respond."""
-    every = tuple(steps)
-    return Command(SHELL, (" && ".join(run for run, __ in every),), steps=every)
 
 
 def inspect(script: str, on: Sequence[str] = ()) -> Command:

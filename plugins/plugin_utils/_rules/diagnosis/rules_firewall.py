@@ -22,7 +22,7 @@ from .firewall.flows import Flow
 from .firewall.model import NEW, Block, Packet, blocks
 from .live import routing, steps
 from .model import CERTAIN, LIKELY, Cause, Evidence, Node
-from .remedy import FIREWALL, Fix, network_change, playbook, shell
+from .remedy import FIREWALL, Fix, playbook
 
 KIND = "network.blocked"
 # The hooks of netfilter that a packet passes, by whether its source and its destination are the host itself.
@@ -136,19 +136,14 @@ def _fix(seen: Evidence, node: Node, hits: Sequence[Hit]) -> Fix:
         return Fix(text, playbook("create_cluster"))
     added = list(dict.fromkeys(filter(None, exceptions)))
     text = "allow the cluster's traffic before this rule"
-    if not all(change.saved for change in added):
+    if not all(step.command.startswith(changes.UFW) for step in added):
         text += ". This changes only the running firewall, so also correct the file or tool that set the rule"
     if any(block.hook == "forward" and not block.by_default for __, block in hits):
         text += ". If pods may reach hosts outside the cluster, allow that too"
     opened = "Only the addresses in the command get access"
     if any(flow.public and flow.target is node for flow, __ in hits):
         opened = "The control plane endpoint is opened to every client, and other ports to the addresses in the command"
-    return Fix(
-        text,
-        network_change((change.command, change.undo) for change in added),
-        risk=f"someone may have set the rule on purpose. {opened}",
-        undo=shell(" && ".join(_unique(change.undo for change in added))),
-    )
+    return steps.network_fix(text, added, f"someone may have set the rule on purpose. {opened}")
 
 
 def _skips_policies(block: Block) -> bool:

@@ -34,7 +34,7 @@ SYSCTLS = (
 )  # fmt: skip
 PER_LINK = (
     "forwarding", "rp_filter", "arp_ignore", "arp_filter", "arp_announce", "proxy_arp", "route_localnet",
-    "accept_local", "src_valid_mark", "drop_unicast_in_l2_multicast",
+    "accept_local", "src_valid_mark", "drop_unicast_in_l2_multicast", "promote_secondaries",
 )  # fmt: skip
 # Keys, and counters.
 NOT_SETTINGS = re.compile(r"_key$|secret|_count$(?<!map_count)")

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Iterator
 from dataclasses import replace
 
@@ -14,13 +13,13 @@ from .....module_utils._core.finding import some
 from ...preflight import rules_vip
 from ..located import START
 from ..model import ENDPOINT, LIKELY, Cause, Node
-from ..remedy import FIREWALL, Command, Fix, inspect, shell
+from ..remedy import FIREWALL, Command, Fix, Step, inspect, shell
 from . import steps
 from .routing import routes
 from .scene import ANY, BRIDGES, TRAFFIC, Scene, bare, gateway_of, links, subnet, within
-from .steps import Step
+from .sysctls import values
 
-RULE, TOOL = "node.address", "ip address"
+RULE = "node.address"
 # More hosts make a command hard to read.
 MAX_HOSTS = 20
 # These hold the addresses of Services or of other nodes on purpose.
@@ -88,7 +87,7 @@ def misplaced(scene: Scene) -> Iterator[Cause]:
                 what, owner = _taken(scene, node, name, bare(address))
                 if not what or _is_needed(scene, node, name, address):
                     continue
-                change = _removal(name, link["addresses"], address)
+                change = _removal(node, name, address)
                 risk = "connections to this address on this host end"
                 text = f"remove it from {name}. {steps.AT_BOOT}"
                 fix = steps.network_fix(text, change, risk, _forget(scene, address))
@@ -98,12 +97,13 @@ def misplaced(scene: Scene) -> Iterator[Cause]:
                 yield cause if fails and scene.explained_by((node.host, owner)) else steps.unproven(cause)
 
 
-def _removal(link: str, addresses: list[str], address: str) -> list[Step]:
+def _removal(node: Node, link: str, address: str) -> list[Step]:
     """The later addresses of a subnet are deleted with its first: promote_secondaries in the kernel's ip-sysctl.rst."""
-    first, *later = (one for one in addresses if subnet(one) == subnet(address))
-    keep = Step(shlex.join(("sysctl", "-w", f"net/ipv4/conf/{link}/promote_secondaries=1")))
+    first, *later = (one for one in links(node)[link]["addresses"] if subnet(one) == subnet(address))
+    promote = f"net/ipv4/conf/{link}/promote_secondaries"
+    keep = steps.sysctl(promote, old=values(node).get(promote, "0"), new="1")
     needed = first == address and later and ":" not in address
-    return [*([keep] if needed else ()), steps.removal(TOOL, (address, "dev", link))]
+    return [*([keep] if needed else ()), steps.address(address, link).inverse]
 
 
 def _forget(scene: Scene, address: str) -> Command | None:
@@ -155,7 +155,7 @@ def missing(scene: Scene) -> Iterator[Cause]:
             text = "if the host has a new address on purpose, run change_address"
             fix = Fix(f"restore the address. Or, {text}", FIREWALL)
             if near:
-                step = steps.addition(TOOL, (f"{address}/{subnet(near[0][1]).prefixlen}", "dev", near[0][0]))
+                step = steps.address(f"{address}/{subnet(near[0][1]).prefixlen}", near[0][0])
                 fix = steps.network_fix(
                     f"add it again. Or, {text}", [step], "another machine may have the address by now"
                 )
@@ -175,7 +175,7 @@ def prefix(scene: Scene) -> Iterator[Cause]:
         peers = [address for other in scene.cut_from(node) for address in scene.addresses(other)]
         if within(own(node), usual) and any(within(one, usual) and not within(one, own(node)) for one in peers):
             right, name = f"{bare(own(node))}/{subnet(usual).prefixlen}", scene.uplink(node)
-            fix = steps.network_fix(f"add it as {right}. {steps.AT_BOOT}", [steps.addition(TOOL, (right, "dev", name))])
+            fix = steps.network_fix(f"add it as {right}. {steps.AT_BOOT}", [steps.address(right, name)])
             what = f"the address {own(node)} has a wrong netmask"
             line = node.quote(name, f"{own(node)}; the other nodes are in {usual}")
             yield Cause(RULE, (node.host,), what, (line,), fix, LIKELY, "live.node_network")
@@ -189,10 +189,10 @@ def gateway(scene: Scene) -> Iterator[Cause]:
             continue
         own, wanted = network["links"][name]["addresses"], list(map(gateway_of, cidrs))
         wanted = [one for one in wanted if ":" not in one or any(":" in other for other in own)]
-        change = [steps.removal(TOOL, (one, "dev", name)) for one in own if one not in wanted]
+        change = [steps.address(one, name).inverse for one in own if one not in wanted]
         if {*wanted} <= {*own} and not scene.fails(node, START):
             continue
-        change += [steps.addition(TOOL, (one, "dev", name)) for one in wanted if one not in own]
+        change += [steps.address(one, name) for one in wanted if one not in own]
         if change:
             what = f"the bridge {name} has {', '.join(own) or 'no address'} instead of {', '.join(wanted)}"
             risk = "pods with an address outside the node's pod CIDR must be restarted afterwards"

@@ -13,17 +13,15 @@ from functools import partial
 
 from ..located import LARGE, LOCAL
 from ..model import CERTAIN, LIKELY, Cause, Node
-from ..remedy import Fix, inspect
+from ..remedy import Fix, Step, inspect
 from ..rules_pods import LINKS, VXLAN_BYTES
 from . import steps
 from .scene import FLANNEL, TRAFFIC, Scene, gateway_of, links
-from .steps import Step
 
 RULE = "node.link"
 ETHERNET_MTU = 1500
 # The kinds of interfaces that are no tunnels.
 ETHERNET = ("", "veth", "bond", "vlan", "macvlan", "bridge")
-SET = "ip link set dev {} {}"
 # The options are those of tc-netem(8).
 IMPAIRS = re.compile(r"qdisc (netem .*\b(loss|delay|corrupt|rate)\b|blackhole )|\blimit 0[pb]")
 DROPS_ALL = re.compile(r"qdisc (netem .*\bloss 100%|blackhole )|\blimit 0[pb]")
@@ -41,9 +39,9 @@ def down(scene: Scene) -> Iterator[Cause]:
         for name, role in used.items():
             flags = network["links"][name]["flags"]
             if "UP" not in flags:
-                what, step = "is down", steps.swap(SET, name, old="down", new="up")
+                what, step = "is down", steps.link(name, old="down", new="up")
             elif "NOARP" in flags and (role == "bridge" or (role == "uplink" and _arp_is_usual(scene, node))):
-                what, step = "has ARP turned off", steps.swap(SET + " {}", name, "arp", old="off", new="on")
+                what, step = "has ARP turned off", steps.link(name, "arp", old="off", new="on")
             else:
                 continue
             then = steps.restart(scene.seen, node, FLANNEL) if role == "tunnel" else None
@@ -64,19 +62,20 @@ def detached(scene: Scene) -> Iterator[Cause]:
     for node, network in scene.networks:
         found, change, lines = network["links"], [], []
         for name, port in network["ports"].items():
-            bridge, veth = shlex.quote(port["bridge"]), shlex.quote(name)
-            if port["bridge"] != scene.bridge(node):
+            bridge, master = port["bridge"], found[name]["master"]
+            if bridge != scene.bridge(node):
                 continue
-            if port["bridge"] not in found:
-                cidrs = scene.pod_cidrs(node)
-                change.append(Step(f"ip link add {bridge} up type bridge", f"ip link del {bridge}"))
-                change += [steps.addition("ip address", (gateway_of(one), "dev", port["bridge"])) for one in cidrs]
-            if found[name]["master"] != port["bridge"]:
-                change.append(Step(f"ip link set dev {veth} master {bridge}", f"ip link set dev {veth} nomaster"))
-                change.append(Step(f"ip link set dev {veth} type bridge_slave hairpin on"))
+            if bridge not in found:
+                shows = f"ls -d /proc/sys/net/ipv4/conf/{bridge}"
+                change.append(Step(f"ip link add {bridge} up type bridge", f"ip link del {bridge}", shows))
+                change += [steps.address(gateway_of(cidr), bridge) for cidr in scene.pod_cidrs(node)]
+            if master != bridge:
+                attach = steps.link(name, "master", old=master, new=bridge)
+                change.append(attach if master else replace(attach, undo=f"ip link set {shlex.quote(name)} nomaster"))
+                change.append(steps.link(name, "type", "bridge_slave", "hairpin", old="off", new="on"))
                 lines.append(node.quote(name, f"belongs to the pod {port['pod']}, and is not a port of {bridge}"))
             elif found[name]["isolated"] and scene.fails(node, LOCAL):
-                change.append(steps.swap("ip link set dev {} type bridge_slave isolated {}", name, old="on", new="off"))
+                change.append(steps.link(name, "type", "bridge_slave", "isolated", old="on", new="off"))
                 lines.append(node.quote(name, f"belongs to the pod {port['pod']}, and is an isolated port"))
         if lines:
             what = f"pods are cut off from the bridge {scene.bridge(node)}"
@@ -114,7 +113,7 @@ def mtu(scene: Scene) -> Iterator[Cause]:
         if not wrong:
             continue
         first = next((name for name in (*scene.roles(node).values(), *wrong) if name in wrong), "")
-        change = [steps.swap(SET + " {}", name, "mtu", old=own[name], new=right) for name, right in wrong.items()]
+        change = [steps.link(name, "mtu", old=own[name], new=right) for name, right in wrong.items()]
         saved = [
             one for one in network["mtu_settings"] if first == scene.uplink(node) and one["value"] == str(own[first])
         ]
@@ -152,7 +151,8 @@ def queues(scene: Scene) -> Iterator[Cause]:
                 place = ["dev", found[3], *found[4].split()]
                 options = re.sub(r"(?<=\d)p\b| seed \d+", "", found[5]).split()
                 undo = shlex.join(["tc", "qdisc", "add", *place, "handle", found[2], found[1], *options])
-                fix = steps.network_fix("delete it", [Step(f"tc qdisc del {shlex.join(place)}", undo)])
+                step = Step(f"tc qdisc del {shlex.join(place)}", undo, f"tc qdisc show {shlex.join(place[:2])}")
+                fix = steps.network_fix("delete it", [step])
                 what = f"a queueing discipline ({found[1]}) on {found[3]} drops or delays packets"
                 kind, certainty = _kind(roles.get(found[3], "")), CERTAIN if scene.fails(node, *TRAFFIC) else LIKELY
                 if not (DROPS_ALL.search(line) and found[3] in roles):

@@ -11,10 +11,9 @@ from collections.abc import Iterator
 
 from ..located import API, DNS, START
 from ..model import ENDPOINT, LIKELY, Cause, Node
-from ..remedy import inspect, kubectl
+from ..remedy import Step, inspect, kubectl
 from . import steps
 from .scene import Scene
-from .steps import Step
 
 HOSTS, HOSTNAME = "/etc/hosts", "/etc/hostname"
 
@@ -53,8 +52,8 @@ def hosts_file(scene: Scene) -> Iterator[Cause]:
         for node, own, usual in scene.odd(first, API, START):
             if not re.fullmatch(r"[\da-fA-F.:]*", usual):
                 continue
-            change = [steps.edit(HOSTS, rf"/^[^#]/s/\s{steps.literal(name)}(\s|$)/\1/")]
-            change += [steps.append(HOSTS, f"{usual} {name}")] if usual else []
+            added = [f"{usual} {name}"] if usual else []
+            change = [steps.edit(HOSTS, rf"/^[^#]/s/\s{steps.literal(name)}(\s|$)/\1/", added=added)]
             what = f"{HOSTS} gives {name} the address {own}" if own else f"{HOSTS} has no entry for {name}"
             line = node.quote(HOSTS, f"{name}: {own or 'no entry'}; healthy nodes have {usual or 'no entry'}")
             fix = steps.network_fix("make it the same as on the other nodes", change)
@@ -76,10 +75,10 @@ def resolver(scene: Scene) -> Iterator[Cause]:
         unready = [pod for pod in scene.seen.pods_on(node, "kube-dns") if not pod["ready"]]
         if not (usual and path.startswith("/etc/") and (unready or scene.fails(node, DNS))):
             continue
-        added = steps.append(path, *(f"nameserver {one}" for one in usual))
+        step = steps.edit(path, added=[f"nameserver {one}" for one in usual])
         then = kubectl(*(f"-n {pod['namespace']} delete pod {pod['name']}" for pod in unready)) if unready else None
         text = "use the nameservers of the other nodes. If a network manager writes the file, correct its settings"
-        fix = steps.fix(text, [added], then=then)
+        fix = steps.network_fix(text, [step], then=then)
         line = node.quote(path, f"{', '.join(own) or 'no nameserver'}; healthy nodes have {', '.join(usual)}")
         what = "the node has other nameservers than all healthy nodes"
         cause = Cause("dns.resolver", (node.host,), what, (line,), fix, LIKELY, "live.dns")

@@ -11,11 +11,10 @@ from collections.abc import Iterator, Mapping
 from hashlib import sha256
 
 from ..model import LIKELY, Cause, Node
-from ..remedy import Fix
+from ..remedy import Fix, Step
 from . import steps
 from .routing import routes
 from .scene import ANY, FLANNEL, TRAFFIC, Scene, bare, gateway_of, links, tunnel
-from .steps import Step
 
 RULE = "node.neighbor"
 
@@ -41,8 +40,7 @@ def pinned(scene: Scene) -> Iterator[Cause]:
             lost = owner and scene.cut(node, owner.host) and not scene.reaches(node, owner)
             used = device == scene.bridge(node) or (device == scene.uplink(node) and lost)
             if used and mac not in macs.get(address, {mac}):
-                words = shlex.join((address, "dev", device, "lladdr", mac))
-                fix = steps.network_fix("delete it", [Step(f"ip neighbor del {words}", f"ip neighbor replace {words}")])
+                fix = steps.network_fix("delete it", [_neighbor(address, device, None, mac).inverse])
                 right = ", ".join(sorted(macs[address]))
                 line = node.quote("ip neighbor", f"{address} is pinned to {mac}; its owner has {right}")
                 what = f"a permanent neighbor (ARP) entry sends traffic for {address} to a wrong MAC address"
@@ -90,7 +88,7 @@ def _twins(scene: Scene, nodes: list[Node], faults: Mapping[str, str]) -> Iterat
         mac = links(node)[tunnel(node)]["mac"]
         if (other := first.setdefault(mac, node)) is not node:
             unique = f"02:{sha256(node.name.encode()).digest()[:5].hex(':')}"
-            step = steps.swap("ip link set dev {} address {}", tunnel(node), old=mac, new=unique)
+            step = steps.link(tunnel(node), "address", old=mac, new=unique)
             text = "give it another address, and restart flannel. If /etc/machine-id is the same too, regenerate it"
             fix = steps.network_fix(text, [step], "", steps.restart(scene.seen, node, FLANNEL))
             what = f"{tunnel(node)} has the same MAC address as on {other.host}"
@@ -124,16 +122,21 @@ def _wrong_entries(scene: Scene, node: Node, peers: list[Node]) -> Iterator[tupl
         address, mac, host = bare(link["addresses"][0]), link["mac"], scene.addresses(peer)[0]
         own = (bare(one) for other in links(peer).values() for one in other["addresses"])
         if macs.get(address) != mac or (hosts.get(mac) != host and hosts.get(mac, "") not in own):
+            place = f"{mac} dev {shlex.quote(device)}"
+            shows = f"bridge fdb show dev {shlex.quote(device)} | grep ^{mac}"
             change = [
-                _replaced(f"ip neighbor {{}} {address} lladdr {{}} dev {shlex.quote(device)}", macs.get(address), mac),
-                _replaced(
-                    f"bridge fdb {{}} {mac} dev {shlex.quote(device)} dst {{}} self permanent", hosts.get(mac), host
-                ),
+                _neighbor(address, device, macs.get(address), mac),
+                _replaced(f"bridge fdb {{}} {place} dst {{}} self permanent", hosts.get(mac), host, shows),
             ]
             line = f"{peer.host} has {mac} at {host}, but the entries lead to {macs.get(address, 'nothing')}"
             yield peer.host, (f"{line} at {hosts.get(macs.get(address, ''), 'no host')}", change)
 
 
-def _replaced(template: str, old: str | None, new: str) -> Step:
+def _neighbor(address: str, device: str, old: str | None, new: str) -> Step:
+    place = shlex.join((address, "dev", device))
+    return _replaced(f"ip neighbor {{}} {place} lladdr {{}}", old, new, f"ip neighbor show {place} nud permanent")
+
+
+def _replaced(template: str, old: str | None, new: str, shows: str) -> Step:
     undo = template.format("replace" if old else "del", shlex.quote(old or new))
-    return Step(template.format("replace", shlex.quote(new)), undo)
+    return Step(template.format("replace", shlex.quote(new)), undo, shows)

@@ -17,11 +17,10 @@ from .....module_utils._health.diagnosis.rulesets import NFT
 from ..firewall import changes, iptables, nftables
 from ..firewall.model import DROP, Packet, Rule, Table
 from ..model import LIKELY, Cause, Node
-from ..remedy import Fix, inspect
+from ..remedy import Fix, Step, inspect
 from ..rules_pods import PROXY
 from . import steps
 from .scene import BRIDGE, TRAFFIC, Scene, subnet, within
-from .steps import Step
 
 # pkg/proxy/iptables/proxier.go and pkg/proxy/ipvs/proxier.go. A partial sync does not write the first three again.
 PROXY_RULES = (
@@ -84,7 +83,8 @@ def masquerade(scene: Scene) -> Iterator[Cause]:
         ]
         if pods:
             rule = f"POSTROUTING -s {cidrs[0]} ! -d {cidrs[0]} -m comment --comment {changes.COMMENT} -j MASQUERADE"
-            step = Step(f"{tool} -w -t nat -A {rule}", f"{tool} -w -t nat -D {rule}")
+            nat = f"{tool} -w -t nat"
+            step = Step(f"{nat} -A {rule}", f"{nat} -D {rule}", f"{nat} -S POSTROUTING | grep {changes.COMMENT}")
             fix = steps.network_fix(
                 "add one rule for all pods of the node. New pods get their own rules", [step], risk=""
             )

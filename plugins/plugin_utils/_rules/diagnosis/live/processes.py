@@ -11,10 +11,9 @@ from pathlib import PurePosixPath
 
 from .....module_utils._health.diagnosis.live.model import BLOCKED, FROZEN, FullCgroup, Process, Unit
 from ..model import APPLICATION, CERTAIN, LIKELY, Cause, Node
-from ..remedy import Fix, inspect
+from ..remedy import Fix, Step, inspect
 from . import steps
 from .scene import ANY, Scene
-from .steps import Step
 
 KINDS = {
     "kube-proxy": "live.services",

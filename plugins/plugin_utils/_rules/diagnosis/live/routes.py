@@ -47,7 +47,7 @@ def to_pods(scene: Scene) -> Iterator[Cause]:
             change += [route.removal for route in wrong]
             lines += quoted
             if all(route in wrong or route.to != cidr for route in own) and (words := _wanted(scene, node, name, cidr)):
-                change.append(steps.addition("ip route", words))
+                change.append(steps.route(cidr, words))
                 lines += () if wrong else [node.quote("routes", f"none to {cidr}, the pods of {name}")]
         text = "correct them. Check whether a script or a network manager on the node changes routes"
         certainty = CERTAIN if scene.fails_anywhere(*TRAFFIC) else LIKELY
@@ -177,7 +177,8 @@ def _obstacle(scene: Scene, node: Node, way: Way, packet: Packet) -> Cause:
     else:
         rule = selector(version, way.rule)
         what = f"a routing policy rule {verb} traffic to {packet.name}"
-        step = steps.removal(f"ip -{version} rule", ("priority", way.rule.partition(":")[0], *rule.words))
+        tool, priority = f"ip -{version} rule", way.rule.partition(":")[0]
+        step = steps.addition(tool, ("priority", priority, *rule.words), f"{tool} | grep ^{priority}:").inverse
         lines, alone = [node.quote("ip rule", way.rule), *lines], False
     # A VPN's kill switch discards everything else too, and a table has other routes.
     scope = way.route.to if way.route else selector(version, way.rule).get("to") or EVERYTHING[version]
@@ -207,7 +208,7 @@ def default(scene: Scene) -> Iterator[Cause]:
         if found or any(next(ways(node, source, service), None) for source, service in ends):
             continue
         if uplink and re.fullmatch(r"[\d.]+", usual) and any(within(usual, one) for one in uplink["addresses"]):
-            change = [steps.addition("ip route", ("default", "via", usual))]
+            change = [steps.route(EVERYTHING["4"], ("default", "via", usual))]
             line = node.quote("default route", f"none; healthy nodes use the gateway {usual}")
             fix = steps.network_fix(f"use the gateway of the other nodes. {steps.AT_BOOT}", change)
             yield Cause("node.route", (node.host,), "the node has no default route", (line,), fix, LIKELY, KIND)
@@ -223,6 +224,6 @@ def on_link(scene: Scene) -> Iterator[Cause]:
             lost = any(within(packet.target, address) for packet in _lost(scene, node))
             if used and lost and all(route.to != str(own) for route in routes(node)):
                 words = (str(own), "dev", name, "proto", "kernel", "src", bare(address))
-                fix = steps.network_fix("add it again", [steps.addition("ip route", words)])
+                fix = steps.network_fix("add it again", [steps.route(str(own), words)])
                 what, line = f"the node has no route to its own subnet {own}", node.quote(name, address)
                 yield Cause("node.route", (node.host,), what, (line,), fix, LIKELY, "live.node_network")

@@ -15,9 +15,9 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from ..model import Node
+from ..remedy import Step
 from . import steps
 from .scene import Subnet, subnet, within
-from .steps import Step
 
 DISCARDING = ("blackhole", "unreachable", "prohibit")
 TYPES = (*DISCARDING, "throw", "local", "broadcast", "multicast", "anycast")
@@ -47,7 +47,7 @@ class Route:
     @property
     def removal(self) -> Step:
         """The step that deletes it."""
-        return steps.removal(f"ip -{self.version} route", self.words)
+        return steps.route(self.to, self.words).inverse
 
     def __str__(self) -> str:
         return " ".join(self.words)

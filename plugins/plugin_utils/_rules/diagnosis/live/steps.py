@@ -7,23 +7,15 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 from .....module_utils._core import paths
 from ..model import POSSIBLE, UNPROVEN, Cause, Evidence, Node
-from ..remedy import FIREWALL, Command, Fix, kubectl, network_change, shell
+from ..remedy import FIREWALL, Command, Fix, Step, kubectl, shell
 
 ON_PURPOSE = "someone may have set it on purpose"
 AT_BOOT = "If a script or the network configuration has set it, correct that too"
 KEPT = f"{paths.BACKUPS}/live"
-
-
-@dataclass(frozen=True)
-class Step:
-    """undo: empty if there is nothing to take back."""
-
-    command: str
-    undo: str = ""
 
 
 def swap(template: str, *words: object, old: object, new: object) -> Step:
@@ -32,27 +24,43 @@ def swap(template: str, *words: object, old: object, new: object) -> Step:
     return Step(command, undo)
 
 
-def removal(tool: str, words: Sequence[str]) -> Step:
-    """Delete an entry with a tool of iproute2."""
-    return Step(f"{tool} del {shlex.join(words)}", f"{tool} add {shlex.join(words)}")
+def sysctl(name: str, *, old: str, new: str) -> Step:
+    """Set a kernel parameter."""
+    return replace(swap("sysctl -w {}={}", name, old=old, new=new), shows=shlex.join(("sysctl", name)))
 
 
-def addition(tool: str, words: Sequence[str]) -> Step:
-    """The opposite of removal."""
-    return Step(f"{tool} add {shlex.join(words)}", f"{tool} del {shlex.join(words)}")
+def link(name: str, *setting: str, old: object, new: object) -> Step:
+    """Change a setting of an interface."""
+    step = swap(" ".join(("ip link set dev {}", *setting, "{}")), name, old=old, new=new)
+    tool = "bridge -details" if "bridge_slave" in setting else "ip"
+    return replace(step, shows=f"{tool} link show dev {shlex.quote(name)}")
 
 
-def edit(path: str, *expressions: str) -> Step:
-    """Change a file with sed, and keep a copy."""
+def addition(tool: str, words: Sequence[str], shows: str) -> Step:
+    """Add an entry with a tool of iproute2."""
+    return Step(f"{tool} add {shlex.join(words)}", f"{tool} del {shlex.join(words)}", shows)
+
+
+def address(cidr: str, device: str) -> Step:
+    """Add an address. Without -brief, ip also prints a lifetime, which changes by itself."""
+    shows = f"ip -brief address show {shlex.join(('dev', device, 'to', cidr.partition('/')[0]))}"
+    return addition("ip address", (cidr, "dev", device), shows)
+
+
+def route(to: str, words: Sequence[str]) -> Step:
+    """Add a route to this network."""
+    tool = f"ip -{6 if ':' in to else 4} route"
+    return addition(tool, words, f"{tool} show table all exact {shlex.quote(to)}")
+
+
+def edit(path: str, *expressions: str, added: Sequence[str] = ()) -> Step:
+    """Keep a copy of a file, change it with sed, and add lines. Its last line may lack its line break."""
     file, kept, script = shlex.quote(path), shlex.quote(KEPT + path), shlex.quote("; ".join(expressions))
-    copy = f"install -D -m 600 --backup=numbered {file} {kept}"
-    return Step(f"{copy} && sed -i -E --follow-symlinks {script} {file}", f"cat {kept} > {file}")
-
-
-def append(path: str, *lines: str) -> Step:
-    """Add lines to a file, whose last line may lack its line break."""
-    echoes = "; ".join(shlex.join(("echo", *line.split())) for line in ("", *lines))
-    return Step(f"({echoes}) >> {shlex.quote(path)}")
+    echoes = "; ".join(shlex.join(("echo", *line.split())) for line in ("", *added))
+    commands = [f"install -D -m 600 --backup=numbered {file} {kept}"]
+    commands += [f"sed -i -E --follow-symlinks {script} {file}"] if expressions else []
+    commands += [f"({echoes}) >> {file}"] if added else []
+    return Step(" && ".join(commands), f"cp {kept} {file}", f"cat {file}")
 
 
 def literal(text: str) -> str:
@@ -75,8 +83,9 @@ def fix(text: str, steps: Iterable[Step], risk: str = ON_PURPOSE, then: Command 
 
 def network_fix(text: str, steps: Iterable[Step], risk: str = ON_PURPOSE, then: Command | None = None) -> Fix:
     """A fix that undoes itself unless SSH and the node's peers still respond."""
-    every = list(dict.fromkeys(steps))
-    return replace(fix(text, every, risk, then), command=network_change((one.command, one.undo) for one in every))
+    every = tuple(dict.fromkeys(steps))
+    guarded = replace(shell(" && ".join(step.command for step in every)), steps=every)
+    return replace(fix(text, every, risk, then), command=guarded)
 
 
 def unproven(cause: Cause, shown: Command = FIREWALL) -> Cause:

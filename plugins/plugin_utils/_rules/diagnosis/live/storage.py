@@ -15,11 +15,10 @@ from .....module_utils._health.diagnosis.live.model import Directory, Mount, Sto
 from .....module_utils._health.diagnosis.live.storage import EXECUTED, MIN_FREE_INODES, WRITTEN, is_below
 from ..located import START
 from ..model import CERTAIN, LIKELY, Cause, Node
-from ..remedy import Fix, inspect
+from ..remedy import Fix, Step, inspect
 from ..rules_disk import make_room
 from . import steps
 from .scene import Scene
-from .steps import Step
 
 RULE, KIND = "node.mount", "live.storage"
 FSTAB, UNMOUNTED = "/etc/fstab", f"{paths.RUN}/unmounted"

@@ -16,12 +16,11 @@ from dataclasses import replace
 from .....module_utils._core.finding import some
 from ..located import START
 from ..model import CERTAIN, LIKELY, Cause, Node
-from ..remedy import Fix, inspect
+from ..remedy import Fix, Step, inspect
 from ..rules_pods import PROXY
 from . import steps
 from .routing import routes
 from .scene import ANY, TRAFFIC, Scene
-from .steps import Step
 
 RULE = "node.sysctl"
 FORWARD, BRIDGED = "net/ipv4/ip_forward", "net/bridge/bridge-nf-call-iptables"
@@ -31,7 +30,9 @@ DEFAULT_PORTS, MIN_PORTS, MIN_CONNECTIONS = "32768 60999", 500, 131072
 SIZED = re.compile(r"^(fs|kernel|user|vm)/|mem(_max|_default)?$|_max(_\w+)?$|_buckets$|_entries$|somaxconn|gc_thresh")
 FAR_LOWER = 16
 # Load balancers have the first. The others have rules of their own, or cannot be set.
-IGNORED = re.compile(r"ip_nonlocal_bind|/conf/[^/]+/forwarding|ip_forward$|_available_|_allowed_|_entries$|cpu_bitmap")
+IGNORED = re.compile(
+    r"ip_nonlocal_bind|/conf/[^/]+/(forwarding|promote_)|ip_forward$|_available_|_allowed_|_entries$|cpu_bitmap"
+)
 
 
 def values(node: Node) -> dict[str, str]:
@@ -51,7 +52,7 @@ def _cause(node: Node, what: str, wanted: Mapping[str, str], kind: str, certaint
     edits: dict[str, list[str]] = {}
     for path, value in wanted.items():
         name = _dotted(path)
-        change.append(steps.swap("sysctl -w {}={}", name, old=own[path], new=value))
+        change.append(steps.sysctl(name, old=own[path], new=value))
         lines.append(node.quote(name, f"{own[path] or 'empty'} instead of {value or 'empty'}"))
         for one in node.live["sysctls"]["settings"] if "sysctls" in node.live else ():
             if one["name"] in (path, name) and one["value"] == own[path]:
@@ -105,7 +106,8 @@ def _bridged(node: Node, own: Mapping[str, str]) -> Iterator[Cause]:
     if own.get(BRIDGED) == "0":
         yield _cause(node, what, {BRIDGED: "1"}, "live.pod_network")
     elif BRIDGED not in own:
-        step = Step("modprobe br_netfilter", "echo 0 | tee /proc/sys/net/bridge/bridge-nf-call-*")
+        calls = "/proc/sys/net/bridge/bridge-nf-call-*"
+        step = Step("modprobe br_netfilter", f"echo 0 | tee {calls}", f"cat {calls}")
         risk = "the firewall then also filters other bridges, such as those of virtual machines"
         fix = steps.network_fix("load it. create_cluster loads it at boot", [step], risk)
         line = node.quote("br_netfilter", "the kernel module is not loaded")

@@ -234,10 +234,15 @@ def test_a_rollout_does_not_make_a_tested_node_a_suspect(reason: str, fails: boo
     assert bool(Scene(Evidence([node], cluster, pod_test=PodTest(nodes=frozenset({"w1"})))).failing) == fails
 
 
-def test_an_appended_line_does_not_join_the_last_one(tmp_path: Path) -> None:
+def test_a_line_is_appended_and_no_undo_loses_the_file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(steps, "KEPT", str(tmp_path / "kept"))
     (file := tmp_path / "the hosts").write_text("10.0.0.1 cp1")
-    subprocess.run(["sh", "-c", steps.append(str(file), "10.0.0.9 $(api)").command], check=True)
+    step = steps.edit(str(file), added=["10.0.0.9 $(api)"])
+    subprocess.run(["sh", "-c", step.undo], check=False)
+    subprocess.run(["sh", "-c", step.command], check=True)
     assert file.read_text().splitlines() == ["10.0.0.1 cp1", "10.0.0.9 $(api)"]
+    subprocess.run(["sh", "-c", step.undo], check=True)
+    assert file.read_text() == "10.0.0.1 cp1"
 
 
 def test_a_service_that_reaches_a_generous_limit_keeps_it() -> None:
