@@ -10,7 +10,7 @@ from typing import Any
 from unittest import mock
 
 import yaml
-from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis import containers
+from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis import containers, redaction
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import logs
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.health import diagnosis
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
@@ -82,9 +82,9 @@ def result(case: Data, name: str) -> Data:
     found = _merged(_healthy_node(case, name), given)
     now = time.time()
     found["logs"] = {
-        unit: logs.errors(logs.from_journal("".join(f"{now - 5} {name} {unit}[1]: {x}\n" for x in lines), now))
+        unit: logs.errors(logs.from_journal(redaction.quotable(journal), now))
         for unit, text in found.pop("journal", {}).items()
-        if (lines := text.splitlines())
+        if (journal := "".join(f"{now - 5} {name} {unit}[1]: {line}\n" for line in text.splitlines()))
     }
     found["containers"] = _containers(found["containers"], now)
     if name.startswith("cp"):
@@ -130,7 +130,7 @@ def _containers(given: Data, now: float) -> Data:
     }
     with tempfile.TemporaryDirectory() as root:
         for name, one in given.items():
-            directory = Path(root, f"kube-system_{name}_uid", name)
+            directory = Path(root, f"kube-system_{listed[name]['pod']}_uid", name)
             directory.mkdir(parents=True)
             for attempt, text in enumerate((one.get("previous_log", ""), one.get("log", ""))):
                 lines = (f"2026-01-05T07:00:01Z stderr F {line}\n" for line in text.splitlines())

@@ -16,6 +16,7 @@ printf '[Service]\\nEnvironment=HTTPS_PROXY=http://me:plantedProxy@127.0.0.1:9\\
   > /etc/systemd/system/containerd.service.d/own.conf
 printf '{"auths": {"r": {"auth": "%s"}}}' $(printf me:plantedLogin | base64) > /var/lib/kubelet/config.json
 echo 'error: plantedProxy and plantedLogin rejected, password=plantedLog' | tee -a /var/log/pods/*/kube-proxy/*.log
+echo 'error: login admin plantedword' | tee -a /var/log/pods/*/kube-proxy/*.log
 """
 BREAK = """
 sed -i '/^    - kube-apiserver$/a\\    - --client-secret=plantedFlag' /etc/kubernetes/manifests/kube-apiserver.yaml
@@ -37,6 +38,8 @@ def test_archive(make_cluster: Callable[[str, str, str], Cluster], version: str,
         kubeops_cni=pod_network()
     )
     key = cluster.sh("cp1", "grep client-key-data /etc/kubernetes/admin.conf").split()[-1]
+    cluster.kubectl("cp1", "-n kube-system set env daemonset/kube-proxy ANY=plantedword")
+    cluster.kubectl("cp1", "-n kube-system rollout status daemonset/kube-proxy")
     cluster.sh("w1", PLANT)
     healthy = archived(cluster, tmp_path / "healthy.tar.gz")
     cluster.sh("cp1", BREAK)

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from datetime import datetime
 from typing import Any
@@ -98,12 +98,12 @@ def from_journal(text: str, now: float) -> list[dict[str, Any]]:
     return found
 
 
-def from_container(text: str, age: float) -> list[dict[str, Any]]:
+def from_container(text: str, age: float, cleaned: Callable[[str], str] = str) -> list[dict[str, Any]]:
     """Parse a container's log file; age is that of the file, and so of its last line."""
     times = [_written_at(line) for line in text.splitlines() if line.strip()]
     last = max(times, default=0.0)
     lines = zip(times, cri.log_lines(text))
-    return [entry(age + (last - time if time else 0), line) for time, line in lines if _is_message(line)]
+    return [entry(age + (last - time if time else 0), cleaned(line)) for time, line in lines if _is_message(line)]
 
 
 def _written_at(line: str) -> float:

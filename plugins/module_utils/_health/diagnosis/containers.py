@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
@@ -14,6 +14,7 @@ from typing import Any
 from ..._core.errors import KubeopsError
 from ..._host.runtime import cri
 from ..._kubeadm import logs
+from . import given_values, redaction
 
 TIMEOUT = 5.0
 LOGS = "/var/log/pods"
@@ -34,39 +35,44 @@ def collect(now: float) -> dict[str, dict[str, Any]]:
     """
     listed = _listed()
     found = {name: {**entry, "log": []} for name, entry in (listed or {}).items()}
+    secrets = {name: entry.pop("given", ()) for name, entry in found.items()}
     for name, path in newest_logs(Path(LOGS)).items():
         entry = found.setdefault(
             name, {"pod": "", "running": None if listed is None else False, "attempt": 0, "log": []}
         )
+        given = secrets.get(name, ())
         if entry["running"]:
-            recent = (line for line in _lines(path, now, cri.log_tail) if line["age"] <= RECENT_SECONDS)
+            recent = (line for line in _lines(path, now, cri.log_tail, given) if line["age"] <= RECENT_SECONDS)
             entry["log"] = logs.errors(recent, LOG_LINES)
             # It may have exited since the containers were listed.
-            previous, own = (_crash(path.with_name(f"{entry['attempt'] - back}.log"), now) for back in (1, 0))
+            previous, own = (_crash(path.with_name(f"{entry['attempt'] - back}.log"), now, given) for back in (1, 0))
             entry["crash"] = own or previous
         else:
-            entry["log"] = logs.ending(_last_exit(path, now), LOG_LINES)
+            entry["log"] = logs.ending(_last_exit(path, now, given), LOG_LINES)
     return found
 
 
-def _crash(path: Path, now: float) -> list[dict[str, Any]]:
-    lines = _lines(path, now, _crash_tail)
+def _crash(path: Path, now: float, given: Collection[str]) -> list[dict[str, Any]]:
+    lines = _lines(path, now, _crash_tail, given)
     reason = logs.exit_reason([line["text"] for line in lines])
     return [line for line in lines if line["text"] == reason][-1:]
 
 
-def _last_exit(path: Path, now: float) -> list[dict[str, Any]]:
+def _last_exit(path: Path, now: float, given: Collection[str]) -> list[dict[str, Any]]:
     """The next attempt of a crash loop may have started since the containers were listed."""
-    lines = _lines(path, now, _crash_tail)
+    lines = _lines(path, now, _crash_tail, given)
     starting = not lines or (lines[-1]["age"] <= 0 and not logs.exit_reason([line["text"] for line in lines]))
     if starting and path.stem.isdigit():
-        return _lines(path.with_name(f"{int(path.stem) - 1}.log"), now, _crash_tail) or lines
+        return _lines(path.with_name(f"{int(path.stem) - 1}.log"), now, _crash_tail, given) or lines
     return lines
 
 
-def _lines(path: Path, now: float, tail: Callable[[Path], str]) -> list[dict[str, Any]]:
+def _lines(path: Path, now: float, tail: Callable[[Path], str], given: Collection[str]) -> list[dict[str, Any]]:
+    def cleaned(line: str) -> str:
+        return redaction.quotable(line, redaction.spans_of_pod(str(path), line, given))
+
     try:
-        return logs.from_container(tail(path), now - path.stat().st_mtime)
+        return logs.from_container(tail(path), now - path.stat().st_mtime, cleaned)
     except FileNotFoundError:
         return []  # the kubelet removes the logs of old containers at any time
 
@@ -85,9 +91,17 @@ def _crash_tail(path: Path) -> str:
 
 def _listed() -> dict[str, dict[str, Any]] | None:
     try:
-        return parse(cri.local(TIMEOUT).containers())
+        listed, given = of_runtime()
     except KubeopsError:
         return None
+    return {name: {**entry, "given": given.get(name, ())} for name, entry in parse(listed).items()}
+
+
+def of_runtime() -> tuple[list[cri.Container], dict[str, set[str]]]:
+    """The containers of system pods, and by container name the values that their logs must not show."""
+    runtime = cri.local(TIMEOUT)
+    listed = [container for container in runtime.containers() if container.namespace in NAMESPACES]
+    return listed, given_values.read(runtime, listed)
 
 
 def parse(listed: Iterable[cri.Container]) -> dict[str, dict[str, Any]]:

@@ -4,7 +4,8 @@
 """Finds the arguments of the commands of containers, probes, hooks and volume drivers in logs and events (pure).
 
 Any argument may be a password, so only the program's name is kept. A program that logs a command has a format of its
-own, so the value of every option counts too, unless it is plainly no password.
+own, so the value of every option counts too, unless it is plainly no password. No list of formats is complete, so
+unusual_words works the other way round: it finds everything but plain words and numbers.
 """
 
 from __future__ import annotations
@@ -43,15 +44,13 @@ _FORMATS = (
     # Probes that time out or fail, and k8s.io/mount-utils.
     r"""\bcommand(?: timed out:)? \\*["'](?:[\w./-]+ )?(.*(?=\\*["'] (?:timed out|exited with)))""",
     r"Mounting arguments: (.*?(?=\\nOutput: )|.*)",
-    # A shell's trace, in the CRI's log and in Docker's, and what scripts write before they run something.
-    r"(?:std(?:out|err) [FP] |\"log\":\")\++ (?:[\w./-]+ )?(.+)",
-    r"""(?i:\b(?:(?:running|executing|exec)(?: command:?|:)|(?:command|cmd|cmdline)\\*"?[=:]))"""
-    r""" ?\\*["']?[\w./-]+ (.+)""",
+    # A shell's trace: on its own, in the CRI's log, and in Docker's.
+    r"(?:^|std(?:out|err) [FP] |\"log\":\")\++ (?:[\w./-]+ )?(.+)",
 )
 _COMMANDS = re.compile("|".join(_FORMATS))
 _ADVICE = r"^   (?:Fix|Risk|Run|Undo|Inspect): .*(?:\n {6}.*)*"
-# Rules of iptables-save, and files of ls -l.
-_LISTINGS = r"^-A [A-Za-z]\S+ -.*|^-[r-][w-][xsS-].*"
+# Rules of iptables-save, files of ls -l, and the error of Go's package flag, which has no value.
+_LISTINGS = r"^-A [A-Za-z]\S+ -.*|^-[r-][w-][xsS-].*|but not defined: -[\w.-]+"
 # A diagnosis wraps its evidence.
 _BREAK = r"\n {6}"
 _COLOR = r"\x1b\[[\d;]*m"
@@ -59,9 +58,15 @@ _BETWEEN = rf"""(?:{_COLOR})?\\*["']?(?:[,:]?(?:{_BREAK}|[ \t\0]+|\\+[nt])|[,:]|
 _LONG = r"(?:(?<![\w-])|(?<=\\[nt])|(?<=\dm))--\w[\w.-]*"
 # Its value may follow without a space.
 _SHORT = r"""(?<![^\s"'`\[{,=(\0])-[A-Za-z]"""
+# What scripts write before they run something, the path of a program, and an option in the style of Windows.
+_CALL = (
+    r"""(?i:\b(?:(?:running|executing|exec)(?: command:?|:)|(?:command|cmd|cmdline)\\*"?[=:])) ?\\*["']?[\w./-]+ """
+    r"""|/s?bin/[\w.-]+ |\.(?:sh|py|exe) |(?<![^\s"'\[,])/\w+[:=](?=\S)"""
+)
 # Without quotes, nothing tells where a value with spaces ends. So it reaches to the next option.
 _OPTION = re.compile(
-    rf"""{_ADVICE}|{_LISTINGS}|(?:{_LONG}=|(?:{_LONG}{_BETWEEN}|{_SHORT}(?:=|{_BETWEEN})?)(?![ \\"']*--[a-z]))"""
+    rf"""{_ADVICE}|{_LISTINGS}|"""
+    rf"""(?:{_LONG}=|(?:{_LONG}{_BETWEEN}|{_SHORT}(?:=|{_BETWEEN})?|{_CALL})(?![ \\"']*--[a-z]))"""
     rf"""(?P<value>(?:{_BREAK}|(?![ ,][\\"']*--[a-z]).)+)""",
     re.MULTILINE,
 )
@@ -81,6 +86,18 @@ _PLAIN = re.compile(
     rf"""[\\"'\[]{{0,8}}(?:(?:{_VALUE})(?:,(?:{_VALUE}))*)?[\\"'\], ]*"""
     r"""|has been deprecated, .*|is unknown \(\w+\)"""
 )
+# Small numbers, versions and addresses, times and durations, and the header of klog.
+NUMERIC = (
+    r"\d{1,5}|v?\d{1,3}(?:\.\d{1,3}){1,3}(?:[:/]\d{1,5})?|(?:\d{1,4}(?:\.\d+)?(?:[mnµ]s|[hms]))+"
+    r"|(?:\d{4}[-/]\d\d[-/]\d\dT?)?(?:\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-][\d:]{4,5})?)?|[IWEF][01]\d{3}|\w+\.go:\d+"
+)
+_LETTERS = r"(?:[a-z]{1,14}|k8s|x509|v\d)"
+_ORDINARY = re.compile(
+    rf"(?:(?:[a-z]+://)?(?:{NUMERIC})|[-/.]*[A-Z]?{_LETTERS}(?:[-_./:]+{_LETTERS})*|[A-Z+-]"
+    r"|API|CNI|CSI|DNS|EOF|HTTP|IP|TLS|DEBUG|INFO|WARN(?:ING)?|ERROR|FATAL)[/.:]*"
+)
+_PUNCTUATION = re.compile(r"[=,;()\[\]{}<>'\\|]")
+_TOKEN = re.compile(r'(?:[a-z_-]+=(?!=))?([^\s"]*)')
 
 
 def spans(text: str) -> Iterator[tuple[int, int]]:
@@ -92,3 +109,13 @@ def option_values(text: str) -> Iterator[tuple[int, int]]:
     """Where a log has the value of an option. The advice in a diagnosis has options too, but none from a log."""
     found = (match for pattern in (_OPTION, _NEXT_LINE) for match in pattern.finditer(text) if match["value"])
     return (match.span("value") for match in found if not _PLAIN.fullmatch(match["value"]))
+
+
+def is_ordinary(word: str) -> bool:
+    """Whether it has only words in lowercase or with a capital, names and paths of such words, and numbers."""
+    return all(map(_ORDINARY.fullmatch, _PUNCTUATION.split(word)))
+
+
+def unusual_words(text: str, start: int, end: int) -> Iterator[tuple[int, int]]:
+    """Where this part of a log has anything else. The name of a field stays."""
+    return (found.span(1) for found in _TOKEN.finditer(text, start, end) if not is_ordinary(found[1]))

@@ -29,7 +29,7 @@ from ..._pki import check, load, policy
 from ..node_facts import probe_node
 from ..upgrade.node import CERTIFICATES
 from ..upgrade.settings import yaml_scalar
-from . import containers, disk, network, watches
+from . import containers, disk, given_values, network, redaction, watches
 from .live import probe as live
 from .parts import Certificate, Etcd, Member
 
@@ -101,10 +101,14 @@ def _cluster(earlier: Sequence[str], endpoint: str) -> dict[str, Any]:
 
 def _logs(runner: Runner, now: float) -> dict[str, list[dict[str, Any]]]:
     options = ["--lines", JOURNAL_LINES, "--output", "short-unix", "--no-pager", "--quiet"]
+    secrets: set[str] = set()
+    with suppress(KubeopsError):  # a runtime that is down is reported by the facts
+        secrets = given_values.distinctive(containers.of_runtime()[1])
 
     def read(unit: str) -> list[dict[str, Any]]:
         shown = runner.run(["journalctl", "--unit", unit, *options], timeout=JOURNAL_SECONDS, check=False)
-        return logs.errors(logs.from_journal(shown.stdout, now))
+        text = redaction.quotable(shown.stdout, redaction.occurrences(shown.stdout, secrets))
+        return logs.errors(logs.from_journal(text, now))
 
     with ThreadPoolExecutor(len(UNITS)) as pool:
         return {unit: lines for unit, lines in zip(UNITS, pool.map(read, UNITS)) if lines}

@@ -15,7 +15,7 @@ from ..._core import paths, side_by_side
 from ..._core.runner import Runner
 from ..._host.runtime import cri
 from ..._kube import api
-from . import containers, redaction
+from . import containers, given_values, redaction
 from .node import UNITS
 
 TIMEOUT = 10.0
@@ -56,6 +56,7 @@ TABLES = {
     "cluster/system-events.txt": "/api/v1/namespaces/kube-system/events?limit=500",
 }
 ROOT = Path("/")
+POD_LOGS, GIVEN = "logs/pods", "the arguments and variables of containers, to hide them in logs"
 CUT = "[earlier lines are left out]\n"
 
 
@@ -65,11 +66,15 @@ def collect(runner: Runner, limit: int, findings: str) -> dict[str, Any]:
         {f"config/{p.relative_to(ROOT)}": partial(_tail, p) for p in _glob(CONFIGURATION)}
     )
     known = _secrets([text for text in settings.values() if text])
-    others, more = side_by_side.read(_readers(runner))
+    others, more = side_by_side.read({**_readers(runner), GIVEN: lambda: containers.of_runtime()[1]})
+    given: dict[str, set[str]] = others.pop(GIVEN) or {}
+    known |= given_values.distinctive(given)
     missing = "".join(f"{name}: {note}\n" for name, note in sorted({**notes, **more}.items()))
 
     def cleaned(name: str, text: str) -> str:
         hidden = redaction.spans_of_settings(name, text, known) if name in settings else redaction.spans(text, known)
+        if name.startswith(POD_LOGS):
+            hidden += redaction.spans_of_pod(name, text, given.get(Path(name).parent.name, ()))
         return redaction.without(text, hidden)
 
     texts = {
@@ -91,7 +96,7 @@ def _readers(runner: Runner) -> dict[str, Callable[[], str]]:
     tables = TABLES if _glob([api.API_SERVER_MANIFEST]) else {}
     return {
         **{name: partial(_output, runner, argv) for name, argv in COMMANDS.items()},
-        **{"/".join(("logs/pods", *path.parts[-3:])): partial(_tail, path) for path in logs},
+        **{"/".join((POD_LOGS, *path.parts[-3:])): partial(_tail, path) for path in logs},
         **{name: partial(_table, path) for name, path in tables.items()},
         "state/containers.txt": _containers,
         "state/kubeconfigs.txt": _servers,

@@ -18,6 +18,12 @@ HIDDEN = "(hidden)"
 # A shorter value is part of too many words to be hidden without its name.
 SHORTEST = 6
 Span = tuple[int, int]
+CONTROL_PLANE = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
+# The log directories of pods whose programs log no commands with passwords. A static pod's uid has no hyphen.
+_KNOWN_POD = re.compile(
+    rf"/[\w-]+?_(?:(?:{'|'.join(CONTROL_PLANE)})(?:-[^_/]+)?_\w+|(?:kube-(?:proxy|flannel|vip|router|network-policies)"
+    r"|coredns|node-?local-?dns|calico|canal|cilium|weave-net|antrea)(?:-[^_/]+)?_[\w-]+)/[^/]+/[^/]+$"
+)
 
 SECRET_NAME = re.compile(
     r"passw|passphrase|requirepass|(?<![a-z])(pass|pwd?|pin|sig)$|secret|token|credential|signature|cookie|.key([-_]?(data|id))?$"
@@ -66,6 +72,8 @@ _FORMS = (
     # containerd's tables of logins and of HTTP headers.
     r"^[ \t]*\[.*\.(?:auth|headers?)\]\n((?:(?![ \t]*\[).*\n?)*)",
 )
+# The packages flag and pflag of Go.
+_ABOUT_A_FLAG = re.compile(r'for \\*"(?:-\w, )?--[\w.-]+\\*" flag: |" for (?:flag )?-[\w.-]+: ')
 _BASE64 = re.compile(r"[A-Za-z0-9+/]{40,}={0,2}")
 _VARIABLE = re.compile(r"""name"?: *"?(\w+)"?,?\s+"?value"?: *""")
 
@@ -92,12 +100,31 @@ def forms(secret: str) -> set[str]:
 
 def spans(text: str, known: Collection[str]) -> list[Span]:
     """Where a log or a message may have secrets."""
+    commands, options = _arguments(text)
+    return [*commands, *options, *_recognized(text, known)]
+
+
+def _arguments(text: str) -> tuple[list[Span], list[Span]]:
+    """Those of commands in a known format, which has a known end, and what follows other options."""
     commands = list(logged_commands.spans(text))
-    # A command in a known format has a known end.
     rest = list(text)
     for start, end in commands:
         rest[start:end] = "\n" * (end - start)
-    return [*commands, *logged_commands.option_values("".join(rest)), *_recognized(text, known)]
+    return commands, list(logged_commands.option_values("".join(rest)))
+
+
+def spans_of_pod(path: str, text: str, given: Collection[str]) -> list[Span]:
+    """What a container's log also loses: what it was started with and, for an unknown program, every unusual word."""
+    unusual = () if _KNOWN_POD.search(path) else logged_commands.unusual_words(text, 0, len(text))
+    return [*occurrences(text, given), *unusual]
+
+
+def quotable(text: str, hidden: Iterable[Span] = ()) -> str:
+    """A log for the rules, which need the ordinary words after an option, and all of an error about a flag."""
+    commands, options = _arguments(text)
+    used = (span for span in options if not _ABOUT_A_FLAG.search(text, text.rfind("\n", 0, span[0]) + 1, span[1]))
+    values = (word for span in used for word in logged_commands.unusual_words(text, *span))
+    return without(text, [*commands, *values, *hidden])
 
 
 def spans_of_settings(path: str, text: str, known: Collection[str]) -> list[Span]:

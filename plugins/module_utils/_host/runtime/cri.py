@@ -99,6 +99,15 @@ class Client:
         except OSError:
             return []
 
+    def process(self, container: str) -> tuple[list[str], list[str]]:
+        """The command and the environment of a container, running or not; empty with cri-dockerd.
+
+        containerd and CRI-O have the OCI specification in their verbose status: ContainerInfo in container_status.go.
+        """
+        answer = self._call("RuntimeService/ContainerStatus", _naming(container) + grpc.with_number(2, 1))
+        process = (json.loads(_mapping(answer, 2).get("info", "{}")).get("runtimeSpec") or {}).get("process") or {}
+        return process.get("args") or [], process.get("env") or []
+
     def stop_container(self, container: str, grace: int = 0) -> None:
         """Send the stop signal, and kill the container after `grace` seconds."""
         request = _naming(container) + grpc.with_number(2, grace)

@@ -2,14 +2,17 @@
 """The archive of a diagnosis, from a node's files to the file on the controller."""
 
 import base64
+import json
 import re
 import tarfile
 from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._core import grpc
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError, Refusal
-from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis import records
+from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis import containers, node, records
+from ansible_collections.kubeops.cluster.plugins.module_utils._host.runtime import cri
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.health import archive
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 
@@ -214,6 +217,9 @@ def test_the_command_of_a_static_pod_stays(saved):
         "calling mysql -P%s db",
         "calling redis-cli -a %s ping",
         "calling tool --2fa %s",
+        "calling tool /value:%s",
+        "calling /usr/bin/login admin %s",
+        "calling ./login.sh admin %s",
         "calling tool --value=--x%s",
         "calling `--value %s` failed",
         "options map[--value:%s]",
@@ -244,6 +250,7 @@ def test_an_option_with_a_plain_name_loses_its_value(saved, text):
     "text",
     [
         "Error: unknown flag: --no-such-flag",
+        "flag provided but not defined: -enable-v2",
         'FLAG: --etcd-servers="[https://10.9.0.1:2379,https://10.9.0.2:2379]"',
         "kubelet --config=/var/lib/kubelet/config.yaml --v=2 --fail-swap-on=false --sync-frequency 1m0s",
         "Flag --address has been deprecated, use the file",
@@ -257,3 +264,86 @@ def test_an_option_with_a_plain_name_loses_its_value(saved, text):
 )
 def test_what_is_plainly_no_password_stays(saved, text):
     assert saved({}, text)["findings.txt"].strip("\n") == text
+
+
+@pytest.fixture
+def shown(saved, tmp_path, monkeypatch):
+    """Returns the archive, and the lines that findings can quote, for a container that has logged a line and exited."""
+
+    def show(pod, line, command=("agent",), variables=(), journal="started"):
+        name, uid = pod.rpartition("-")[0], "a1" if pod == "etcd-cp1" else "6d24cff8-8e68"
+        info = json.dumps({"runtimeSpec": {"process": {"args": command, "env": variables}}}).encode()
+        status = grpc.with_field(2, grpc.with_field(1, b"info") + grpc.with_field(2, info))
+        listed = [cri.Container("1", name=name, pod=pod, namespace="kube-system")]
+        monkeypatch.setattr(cri.Client, "containers", lambda _self: listed)
+        monkeypatch.setattr(cri.Client, "_call", lambda _self, _method, request: status * grpc.number(request, 2))
+        monkeypatch.setattr(cri, "local", lambda _timeout: cri.Client(""))
+        log = f"kube-system_{pod}_{uid}/{name}/0.log"
+        packed = saved({f"var/log/pods/{log}": f"2026-01-05T07:00:01.5Z stderr F {line}"}, journal)
+        with monkeypatch.context() as patch:
+            patch.setattr(containers, "LOGS", str(tmp_path / "var/log/pods"))
+            evidence = containers.collect(0)
+        runner = SimpleNamespace(run=lambda *_argv, **_options: SimpleNamespace(stdout=f"1.0 w1 a[1]: {journal}\n"))
+        archived = packed[f"cp1/logs/pods/{log}"].removeprefix("2026-01-05T07:00:01.5Z stderr F ").strip()
+        return archived, evidence[name]["log"][0]["text"], str((packed, evidence, node._logs(runner, 0)))
+
+    return show
+
+
+@pytest.mark.parametrize("password", ["changeme", "Summer-2026", "c2VjcmV0cGFzcw==", "Longer=x"])
+@pytest.mark.parametrize(
+    ("command", "variables"),
+    [
+        (["login", "admin", "%s"], []),
+        (["login", "/value:%s"], []),
+        (["login", "--value=%s"], []),
+        (["sh", "-c", "set -e; login admin '%s' && sleep 1"], []),
+        (["etcd"], ["ANY=%s"]),
+        (["login"], ["OPTIONS=--value %s --v=2"]),
+    ],
+)
+def test_what_a_container_was_started_with_is_hidden_in_any_form(shown, password, command, variables):
+    started = ([word.replace("%s", password) for word in words] for words in (command, variables))
+    archived, quoted, everything = shown("calico-node-x", f"error: login admin {password} failed", *started)
+    assert archived == quoted == "error: login admin (hidden) failed" and password not in everything
+
+
+def test_it_is_also_hidden_where_the_kubelet_repeats_it(shown):
+    everything = shown("agent-x", "started", variables=[f"ANY={SECRET}"], journal=f"error: login admin {SECRET}")[2]
+    assert SECRET not in everything and everything.count("error: login admin (hidden)") > 2
+
+
+@pytest.mark.parametrize("pod", ["csi-driver-x", "etcd-backup-x"])
+@pytest.mark.parametrize("password", [SECRET, "hunter2", "p@ss/word", "20261231", "qhzvkwpxmtrbnjdf", "Summer-2026"])
+@pytest.mark.parametrize("line", ["error: login admin %s", "error: tool +v:%s", '{"failed":["login","%s"]}'])
+def test_an_unknown_program_keeps_only_ordinary_words(shown, pod, password, line):
+    assert password not in shown(pod, line % password)[2]
+
+
+@pytest.mark.parametrize(
+    ("pod", "line"),
+    [
+        ("csi-driver-x", 'E0105 07:00:01.5 1 main.go:7] "Failed" err="dial tcp 10.96.0.1:443: i/o timeout" after=2.5s'),
+        ("csi-driver-x", "Error: unknown flag: --no-such-flag"),
+        ("calico-node-x", "error: BIRD is not ready on worker-1 in kube-system: https://10.96.0.1:443, /etc/cni/net.d"),
+    ],
+)
+def test_what_explains_a_failure_stays(shown, pod, line):
+    variables = ["NODENAME=worker-1", "NS=kube-system", "API=https://10.96.0.1:443", "DIRECTORY=/etc/cni/net.d"]
+    assert shown(pod, line, ["agent", "--no-such-flag", "--node=worker-1"], variables)[:2] == (line, line)
+
+
+@pytest.mark.parametrize(
+    ("line", "quoted"),
+    [
+        ('Error: invalid argument "NoSuch=true" for "--feature-gates" flag: unrecognized feature gate: NoSuch', None),
+        ("Error: --etcd-servers must be specified", None),
+        ("flag provided but not defined: -enable-v2", None),
+        (f"error: calling tool --value {SECRET} failed", "error: calling tool --value (hidden) failed"),
+        (f"error: calling tool /value:{SECRET}", "error: calling tool /value:(hidden)"),
+        ("error: Command:[login changeme],Args:[],", "error: Command:[login (hidden)],Args:[],"),
+    ],
+)
+def test_a_quoted_line_loses_arguments_but_not_the_reason(shown, line, quoted):
+    found = shown("etcd-cp1", line, ["etcd", "--feature-gates=NoSuch=true"], journal=line)
+    assert found[1] == (quoted or line) and SECRET not in found[2] and "changeme" not in found[2]
