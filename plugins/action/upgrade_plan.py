@@ -10,7 +10,7 @@ import shutil
 import subprocess
 from collections.abc import Callable, Iterable, Mapping
 from functools import cache
-from typing import Any, Protocol, Union
+from typing import TYPE_CHECKING, Any, Protocol, Union
 
 from ansible.errors import AnsibleActionFail
 from ansible.utils.display import Display
@@ -31,6 +31,10 @@ from ..plugin_utils._rules.upgrade.plan import Batches, Options, Pace, UpgradePl
 from ..plugin_utils._run import commands, runs, several_lines
 from ..plugin_utils._run.host import OnceForAllHosts
 
+if TYPE_CHECKING:
+    from ..module_utils._version.upgrade_path import HopData
+    from ..plugin_utils._rules.upgrade.result import Order
+
 KUBECTL_TIMEOUT = 10
 FACT = "kubeops_upgrade"
 PACE = ("max_unavailable", "canary", "groups")
@@ -41,12 +45,12 @@ display = Display()
 class Hop(Protocol):
     """One step of an upgrade or of patching."""
 
-    def as_dict(self) -> dict[str, Any]:
+    def as_dict(self) -> HopData:
         """Plain data, with the names of the nodes to change."""
 
 
 Made = Union[UpgradePlan, patch.PatchPlan]
-Order = Callable[[Hop], dict[str, Any]]
+Ordering = Callable[[Hop], "Order"]
 
 
 class ActionModule(OnceForAllHosts):
@@ -95,7 +99,7 @@ SPEC: dict[str, Any] = {
 }
 
 
-def planned(variables: Mapping[str, Any], given: Mapping[str, Any], order: Order) -> UpgradePlan:
+def planned(variables: Mapping[str, Any], given: Mapping[str, Any], order: Ordering) -> UpgradePlan:
     """The plan. Raises ValueError or KeyError where something given is malformed."""
     require_known(given["groups"], variables["groups"]["all"])
     seen = observed(variables, given["cluster"], down(variables, given))
@@ -105,7 +109,7 @@ def planned(variables: Mapping[str, Any], given: Mapping[str, Any], order: Order
     return plan(seen, clients(), wanted, clock.now().date())
 
 
-def patched(variables: Mapping[str, Any], given: Mapping[str, Any], order: Order) -> patch.PatchPlan:
+def patched(variables: Mapping[str, Any], given: Mapping[str, Any], order: Ordering) -> patch.PatchPlan:
     """The plan for patching nodes without changing the Kubernetes version."""
     require_known(given["groups"], variables["groups"]["all"])
     require_reasons(given["skip"])
@@ -152,7 +156,7 @@ def require_known(groups: Iterable[Mapping[str, Any]], hosts: Iterable[str]) -> 
             raise ValueError(f"group {group.get('name', 'without a name')}: the inventory has no host {unknown[0]}")
 
 
-def ordering(variables: Mapping[str, Any], given: Mapping[str, Any]) -> Order:
+def ordering(variables: Mapping[str, Any], given: Mapping[str, Any]) -> Ordering:
     """The order in which upgrade_cluster processes the nodes of a step."""
     nodes = [{"host": host, "name": fact["name"]} for host, fact in facts(variables).items()]
     control_planes = variables["groups"].get("control_plane", [])
@@ -169,10 +173,11 @@ def ordering(variables: Mapping[str, Any], given: Mapping[str, Any]) -> Order:
 
     # A plan asks several times for each step, and a simulation of many nodes takes seconds.
     @cache
-    def order(servers: tuple[str, ...], kubelets: tuple[str, ...]) -> dict[str, Any]:
-        return upgrade_order({"control_planes": servers, "kubelets": kubelets}, nodes, control_planes, **pace)
+    def order(servers: tuple[str, ...], kubelets: tuple[str, ...]) -> Order:
+        hop: HopData = {"control_planes": list(servers), "kubelets": list(kubelets)}
+        return upgrade_order(hop, nodes, control_planes, **pace)
 
-    return lambda hop: order(*(tuple(hop.as_dict()[part]) for part in ("control_planes", "kubelets")))
+    return lambda hop: order(tuple(hop.as_dict()["control_planes"]), tuple(hop.as_dict()["kubelets"]))
 
 
 def clients() -> dict[str, str]:

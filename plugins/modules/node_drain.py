@@ -328,7 +328,7 @@ def _refusal(found: list[predict.Blocker]) -> Refusal:
         f"{what}, so nothing was cordoned",
         seen="; ".join(blocker.message for blocker in shown) + more,
         fix="; ".join(dict.fromkeys(blocker.fix for blocker in shown)),
-        details={"blockers": [blocker.as_dict() for blocker in found]},
+        details={"blockers": [blocker.as_entry() for blocker in found]},
         rule=lasting.rule,
     )
 

@@ -8,8 +8,8 @@ from __future__ import annotations
 import re
 import textwrap
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import asdict, dataclass, field, replace
-from typing import Any
+from dataclasses import dataclass, field, replace
+from typing import Any, TypedDict
 
 from . import columns
 from .errors import way_out
@@ -22,6 +22,18 @@ DRAIN_GATE, PODS_SHOWN = "gate.drain", 3
 # Of the columns for the level and the rule.
 WIDTHS = (8, 28)
 URL_LOGIN = re.compile(r"//[^/@\s]+@")
+
+
+class FindingData(TypedDict):
+    """A Finding in a result."""
+
+    rule: str
+    level: str
+    message: str
+    fix: str
+    hosts: list[str]
+    variable: str
+    value: str
 
 
 @dataclass(frozen=True)
@@ -44,11 +56,17 @@ class Finding:
     def __post_init__(self) -> None:
         object.__setattr__(self, "fix", way_out(self.fix))
 
-    def as_dict(self) -> dict[str, Any]:
+    def as_dict(self) -> FindingData:
         """Plain data for a module's result."""
-        found = {**asdict(self), "hosts": list(self.hosts)}
-        del found["related"]
-        return found
+        return {
+            "rule": self.rule,
+            "level": self.level,
+            "message": self.message,
+            "fix": self.fix,
+            "hosts": list(self.hosts),
+            "variable": self.variable,
+            "value": self.value,
+        }
 
 
 def shown(value: Any) -> str:

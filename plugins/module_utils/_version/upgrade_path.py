@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
-from typing import Any
+from typing import TypedDict
 
 from .._core.finding import ERROR, Finding
 from . import etcd, kubeadm
@@ -50,6 +50,29 @@ LAST_HOP = "last_hop"
 
 IN_TRIAL = (APISERVER, CONTROLLER_MANAGER, SCHEDULER)
 
+# Step, Hop and UpgradePath in a result. A class cannot declare the key "from".
+StepData = TypedDict("StepData", {"stage": str, "node": str, "component": str, "from": str, "to": str, "why": str})
+HopData = TypedDict(
+    "HopData",
+    {
+        "etcd_patch": str,
+        "kind": str,
+        "from": str,
+        "to": str,
+        "control_planes": list[str],
+        "kubelets": list[str],
+        "steps": list[StepData],
+    },
+    total=False,
+)
+
+
+class PathData(TypedDict, total=False):
+    """For a patch or a migration, target and the versions of its one hop are empty."""
+
+    target: str
+    hops: list[HopData]
+
 
 @dataclass(frozen=True)
 class ComponentUpgrade:
@@ -66,7 +89,7 @@ class ComponentUpgrade:
     to: KubeVersion
     why: str
 
-    def as_dict(self) -> dict[str, Any]:
+    def as_dict(self) -> StepData:
         """Plain data; origin is called from."""
         return {
             "stage": self.stage,
@@ -100,11 +123,12 @@ class Hop:
         """Nodes with something to do in a stage, in order; the first control plane runs kubeadm upgrade apply."""
         return tuple(dict.fromkeys(step.node for step in self.steps if step.stage == stage and step.node))
 
-    def as_dict(self) -> dict[str, Any]:
+    def as_dict(self) -> HopData:
         """Plain data, with the nodes of each stage, and etcd_patch: the image tag of that stage, if there is one."""
         patches = [etcd.image_tag(numbers(str(step.to))) for step in self.steps if step.stage == ETCD_PATCH]
+        patch: HopData = {"etcd_patch": patches[0]} if patches else {}
         return {
-            **({ETCD_PATCH: patches[0]} if patches else {}),
+            **patch,
             "kind": self.kind,
             "from": str(self.origin),
             "to": str(self.to),
@@ -121,7 +145,7 @@ class UpgradePath:
     target: KubeVersion
     hops: tuple[Hop, ...] = ()
 
-    def as_dict(self) -> dict[str, Any]:
+    def as_dict(self) -> PathData:
         """Plain data."""
         return {"target": str(self.target), "hops": [hop.as_dict() for hop in self.hops]}
 

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import TypedDict
 
-from .._core.finding import ERROR, WARNING, Finding, merge, some
+from .._core.finding import ERROR, WARNING, Finding, FindingData, merge, some
 from .version import Minor
 
 OK = "ok"
@@ -24,9 +24,16 @@ class Obstacle(Finding):
 
     since: Minor = ALWAYS
 
-    def as_dict(self) -> dict[str, Any]:
-        """The keys of every finding."""
-        return Finding(self.rule, self.level, self.message, self.fix, self.hosts, self.variable, self.value).as_dict()
+
+class VerdictData(TypedDict):
+    """A Verdict in a result."""
+
+    rule: str
+    status: str
+    title: str
+    source: str
+    findings: list[FindingData]
+    reason: str
 
 
 @dataclass(frozen=True)
@@ -50,7 +57,7 @@ class Verdict:
     findings: tuple[Finding, ...] = ()
     reason: str = ""
 
-    def as_dict(self) -> dict[str, Any]:
+    def as_dict(self) -> VerdictData:
         """Plain data."""
         return {
             "rule": self.rule,

@@ -46,7 +46,7 @@ class Blocker(Finding):
         """Whether it may clear by itself."""
         return self.level == WARNING
 
-    def as_dict(self) -> dict[str, Any]:
+    def as_entry(self) -> dict[str, Any]:
         """Return an entry of node_drain's result."""
         where = {"node": self.hosts[0], "pod": self.pod}
         return {"rule": self.rule, **where, "evidence": self.message, "fix": self.fix, "passing": self.passing}

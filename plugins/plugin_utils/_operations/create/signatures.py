@@ -10,6 +10,7 @@ import os
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from ansible import constants
 from ansible.utils.display import Display
@@ -26,6 +27,9 @@ from ....module_utils._kube.static_pod import KUBERNETES
 from ..._inventory import reading
 from ..._plan import signature
 from ..._run.host import Host, unique
+
+if TYPE_CHECKING:
+    from ..._rules.upgrade.result import PlanResult
 
 SIGNERS = "kubeops_bundle_signers"
 SIGN = "run build_bundle with bundle_signing_key, and copy the whole bundle again"
@@ -171,7 +175,8 @@ def of_inventory(host: Host) -> None:
 
 def of_upgrade(host: Host) -> None:
     """Verify every version on the upgrade path."""
-    verify(host, [hop["to"] for hop in (host["plan_upgrade_result"].get("road") or {}).get("hops", ())])
+    plan: PlanResult = host["plan_upgrade_result"]
+    verify(host, [hop["to"] for hop in (plan.get("road") or {}).get("hops", ())])
 
 
 def of_addons(host: Host) -> None:

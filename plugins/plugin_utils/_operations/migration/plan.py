@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator, Mapping
 from typing import Any, TypedDict
 
 from ....module_utils._core import clock
-from ....module_utils._core.finding import ERROR, Finding, some
+from ....module_utils._core.finding import ERROR, Finding, FindingData, some
 from ....module_utils._operations.migration import record
 from ....module_utils._operations.migration.record import BEGIN, FINISH, NODES, Record
 from ..._run import commands
@@ -53,7 +53,7 @@ class Plan(TypedDict):
     before: list[Work]
     after: list[Work]
     stops_static_pods: bool
-    findings: list[dict[str, Any]]
+    findings: list[FindingData]
 
 
 def questions(host: Host) -> dict[str, Any]:

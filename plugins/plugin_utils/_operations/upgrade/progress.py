@@ -6,15 +6,18 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 from ....module_utils._core import duration
-from ..._run.inputs import Result
+
+if TYPE_CHECKING:
+    from ..._rules.upgrade.result import PlanResult
 
 
-def text(plan: Result, batch: Sequence[str], *, static_pods: bool, worked: float) -> str:
+def text(plan: PlanResult, batch: Sequence[str], *, static_pods: bool, worked: float) -> str:
     """Such as "node 12 of 200, about 3 h left".
 
-    plan: the result of upgrade_plan. batch: the hosts that come next. worked: seconds since the first worker began.
+    batch: the hosts that come next. worked: seconds since the first worker began.
     """
     order, (step, *further) = plan["order"], plan["road"]["hops"]
     servers = order["control_planes"] if step["to"] else []

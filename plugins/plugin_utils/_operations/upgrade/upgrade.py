@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import Any, TypedDict
+from typing import TYPE_CHECKING, Any, TypedDict
 
 from ....module_utils._core import clock
 from ....module_utils._core.errors import KubeopsError, Refusal
@@ -21,6 +21,10 @@ from ..._run.inputs import Result
 from ..._run.run_result import reported
 from . import application_urls, maintenance_window, progress
 from .upgrade_order import AUTO, sizes
+
+if TYPE_CHECKING:
+    from ....module_utils._version.upgrade_path import HopData
+    from ..._rules.upgrade.result import Order, PlanResult
 
 # When hooks run.
 MOMENTS = ("before_hop", "after_hop", "before_group", "after_group", "before_node", "drained_node", "after_node")
@@ -49,19 +53,25 @@ def operation(host: Host) -> str:
     return OPERATIONS[host.get("__rolling_update_operation", "upgrade_cluster")]
 
 
-def hops(host: Host) -> list[dict[str, Any]]:
+def plan_result(host: Host) -> PlanResult:
+    """The latest plan of this run."""
+    plan: PlanResult = host["plan_upgrade_result"]
+    return plan
+
+
+def hops(host: Host) -> list[HopData]:
     """The remaining upgrade steps. The plan is recomputed before each, so the first is the current one."""
-    return list(host["plan_upgrade_result"]["road"]["hops"])
+    return list(plan_result(host)["road"]["hops"])
 
 
-def order(host: Host) -> dict[str, Any]:
+def order(host: Host) -> Order:
     """The order of the hosts in this step."""
-    return dict(host["plan_upgrade_result"]["order"])
+    return plan_result(host)["order"]
 
 
 def skipped(host: Host) -> list[str]:
     """Rules that are switched off."""
-    return [verdict["rule"] for verdict in host["plan_upgrade_result"]["verdicts"] if verdict["status"] == "skipped"]
+    return [verdict["rule"] for verdict in plan_result(host)["verdicts"] if verdict["status"] == "skipped"]
 
 
 def refuse_request(host: Host) -> None:
@@ -254,7 +264,7 @@ def next_turn(
     now, is_worker = clock.now().timestamp(), batch[0] not in host.group(CONTROL_PLANE)
     began = (previous.get("began") or now) if is_worker else 0
     text = progress.text(
-        host["plan_upgrade_result"], batch, static_pods=static_pods, worked=now - began if began else 0
+        plan_result(host), batch, static_pods=static_pods, worked=now - began if began else 0
     )
     line = f"{operation(host).capitalize()}: {text}: {some(list(batch), NAMED)}"
     return {"closed": "", "progress": text, "began": began, "shown": [line]}
@@ -330,7 +340,7 @@ def refuse_short(host: Host) -> None:
     ahead, *further = hops(host)
     if further and not host["ansible_check_mode"] and not int(host["upgrade_cluster_hops"]):
         raise KubeopsError(
-            f"The cluster is at {ahead['to']} and not at {host['plan_upgrade_result']['road']['target']}: the upgrades "
+            f"The cluster is at {ahead['to']} and not at {plan_result(host)['road']['target']}: the upgrades "
             f"to {', '.join(hop['to'] for hop in further)} remain. Skipped nodes block them: "
             f"{', '.join(order(host)['left_out']) or 'none'}. Run again without --limit."
         )
@@ -358,7 +368,7 @@ def api_seen(host: Host, *, probe: Result, run: Result) -> dict[str, Any]:
     outcome = reported(
         "upgrade",
         cluster=str(host.setting("kubeops_cluster_name")),
-        version=str(host["plan_upgrade_result"]["road"].get("target", "")),
+        version=str(plan_result(host)["road"].get("target", "")),
         **{name: account[key] for name, key in COUNTED.items() if key in account},
         **{f"service_{name}": service[key] for name, key in COUNTED.items() if service.get("requests")},
     )
@@ -367,8 +377,9 @@ def api_seen(host: Host, *, probe: Result, run: Result) -> dict[str, Any]:
 
 def _reminders(host: Host) -> dict[str, list[str]]:
     """The plan's warnings that still need attention after the upgrade."""
-    verdicts = [one for one in host["plan_upgrade_result"].get("verdicts", ()) if one["status"] == WARNING]
-    found = [row for one in verdicts if one["rule"] in (installed.FILES, network.SERVER) for row in one["findings"]]
+    verdicts = [verdict for verdict in plan_result(host).get("verdicts", ()) if verdict["status"] == WARNING]
+    lasting = [verdict for verdict in verdicts if verdict["rule"] in (installed.FILES, network.SERVER)]
+    found = [row for verdict in lasting for row in verdict["findings"]]
     lines = [f"{some(row['hosts'])}: {row['message']}. Fix: {row['fix']}" for row in found]
     return {"warnings": lines} if lines else {}
 

@@ -6,10 +6,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
-from typing import Any, Union
+from typing import TYPE_CHECKING, Any, Union
 
 from ....module_utils._core.finding import some
 from .zone_batches import Simulation
+
+if TYPE_CHECKING:
+    from ....module_utils._version.upgrade_path import HopData
+    from ..._rules.upgrade.result import Group, Order
 
 Size = Union[int, str]
 # Divides hosts into batches of a size: a number, AUTO or GRADUAL.
@@ -22,7 +26,7 @@ GROUP = ("name", "hosts", "at_once")
 
 
 def upgrade_order(
-    hop: Mapping[str, Any],
+    hop: HopData,
     nodes: Iterable[Mapping[str, Any]],
     control_planes: Sequence[str],
     at_once: Size = 1,
@@ -32,7 +36,7 @@ def upgrade_order(
     capacity: Mapping[str, Any] | None = None,
     down: int = 0,
     single: Collection[str] = (),
-) -> dict[str, Any]:
+) -> Order:
     """The hosts of one step of the upgrade path: control plane nodes one at a time, and workers in batches.
 
     A batch never mixes groups, or canaries with other workers. Raises ValueError for an invalid size or group.
@@ -63,7 +67,7 @@ def upgrade_order(
     first = cut(alone, 1)
     parts = list(_parts(workers, chosen, at_once, canary, cut))
     batches = [batch for part in parts for batch in part["batches"]]
-    return {
+    order: Order = {
         "control_planes": [host for host in hosts.values() if host in control_planes and host not in due] + due,
         "kubelets": alone,
         "batches": batches,
@@ -72,11 +76,13 @@ def upgrade_order(
         "canary": canary,
         "drains": [[names[host] for host in batch] for batch in (*first, *batches)],
         "left_out": [name for name in dict.fromkeys([*hop["control_planes"], *hop["kubelets"]]) if name not in hosts],
-        **({"reasons": [simulation.reasons.get(names[batch[0]], "") for batch in batches]} if simulation else {}),
     }
+    if simulation:
+        order["reasons"] = [simulation.reasons.get(names[batch[0]], "") for batch in batches]
+    return order
 
 
-def batch_lines(order: Mapping[str, Any]) -> list[str]:
+def batch_lines(order: Order) -> list[str]:
     """The batches of workers as text, if the plan has chosen their sizes."""
     lines = [
         f"  {number}. {some(batch, 6)}{f' ({reason})' if reason else ''}"
@@ -124,7 +130,7 @@ def bound(value: Size, total: int) -> int:
 
 def _parts(
     workers: Sequence[str], groups: Sequence[Mapping[str, Any]], at_once: Size, canary: int, cut: Cut
-) -> Iterator[dict[str, Any]]:
+) -> Iterator[Group]:
     left = list(workers)
     for group in (*groups, {"hosts": workers}):
         members = [host for host in left if host in group["hosts"]]

@@ -29,7 +29,7 @@ from ..._run.run_result import reported
 from ..._run.step import Steps, cluster_step_on_demand, on_demand
 from ..create.control_plane import patches, patches_directory
 from ..create.images import configuration
-from .upgrade import CONTROL_PLANE, hops, mode, order, skipped, unpins_etcd
+from .upgrade import CONTROL_PLANE, hops, mode, order, plan_result, skipped, unpins_etcd
 from .upgrade_order import AUTO, GRADUAL, SHARE, sizes
 
 ON_WORKERS = ("kube-proxy", "coredns", "pause")
@@ -78,7 +78,7 @@ def cluster_facts(host: Host) -> dict[str, bool]:
 def skew(host: Host, *, seen: Result) -> dict[str, Any] | None:
     """All kubelets, also those that the run leaves out, beside the API servers of the next minor version."""
     steps = hops(host)
-    is_due = host["plan_upgrade_result"]["allowed"] and steps and steps[0]["kind"] == "minor"
+    is_due = plan_result(host)["allowed"] and steps and steps[0]["kind"] == "minor"
     if not is_due or mode(host) == TRIAL or {"skew.kubelet", "gate.down"} & {*skipped(host)}:
         return None
     cluster = seen["cluster"]
@@ -113,12 +113,12 @@ def on_errors(host: Host) -> dict[str, Any]:
 
 def plan_file(host: Host) -> dict[str, Any]:
     """The plan as a file for other tools, if requested."""
-    return {"written": {host["plan_upgrade_dest"]: as_json(host["plan_upgrade_result"])}}
+    return {"written": {host["plan_upgrade_dest"]: as_json(plan_result(host))}}
 
 
 def planned(host: Host) -> dict[str, Any]:
     """For workflows. A plan that refuses fails before, unless plan_upgrade_fail or plan_upgrade_dest let it pass."""
-    found = host["plan_upgrade_result"]
+    found = plan_result(host)
     return reported(
         "plan",
         playbook="plan_upgrade",

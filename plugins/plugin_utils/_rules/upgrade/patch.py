@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ....module_utils._core.finding import ERROR, Finding
 from ....module_utils._health.upgrade.assemble import Seen
@@ -31,6 +31,10 @@ from .gates import (
     without_skipped,
 )
 from .plan import Batches, disruption_lines
+from .result import Disruption, PlanResult
+
+if TYPE_CHECKING:
+    from ....module_utils._version.upgrade_path import HopData, PathData
 
 KIND, MIGRATION = "patch_nodes", "migrate_cluster"
 MIGRATION_GUIDE = "docs/migrations.md"
@@ -70,9 +74,9 @@ class Hop:
     nodes: tuple[str, ...]
     kind: str = KIND
 
-    def as_dict(self) -> dict[str, Any]:
+    def as_dict(self) -> HopData:
         """In the format of an upgrade step, without versions and without control plane upgrades."""
-        same = {"kind": self.kind, "from": "", "to": "", "control_planes": [], "steps": []}
+        same: HopData = {"kind": self.kind, "from": "", "to": "", "control_planes": [], "steps": []}
         return {**same, "kubelets": list(self.nodes)}
 
 
@@ -82,7 +86,7 @@ class UpgradePath:
 
     hops: tuple[Hop, ...] = ()
 
-    def as_dict(self) -> dict[str, Any]:
+    def as_dict(self) -> PathData:
         """Plain data."""
         return {"target": "", "hops": [hop.as_dict() for hop in self.hops]}
 
@@ -107,7 +111,7 @@ class PatchPlan:
 
     verdicts: tuple[Verdict, ...]
     work: Work = field(default_factory=dict)
-    disruption: Mapping[str, Any] = field(default_factory=dict)
+    disruption: Disruption = field(default_factory=Disruption)
     drained: Mapping[str, str] = field(default_factory=dict)
     migration: Migration | None = None
     unknown: Work = field(default_factory=dict)
@@ -139,14 +143,14 @@ class PatchPlan:
         """The nodes to patch, as an upgrade path."""
         return UpgradePath((Hop(tuple(self.work), self.kind),) if self.is_due else ())
 
-    def as_dict(self) -> dict[str, Any]:
+    def as_dict(self) -> PlanResult:
         """Plain data, with the keys of an upgrade's plan."""
         return {
             "allowed": not self.errors,
             "verdicts": [entry.as_dict() for entry in self.verdicts],
             "road": self.path.as_dict(),
             "support": {},
-            "disruption": dict(self.disruption),
+            "disruption": self.disruption.copy(),
             "diffs": {},
             "changes": self.changes,
             "table": table(self),
@@ -215,7 +219,7 @@ def _begun(seen: Seen, due: Sequence[str]) -> Iterator[Finding]:
             yield Finding("upgrade_begun", ERROR, message, "finish the upgrade with upgrade_cluster first", (name,))
 
 
-def _disruption(seen: Seen, due: Sequence[str], seconds: int, restarts: bool) -> dict[str, Any]:
+def _disruption(seen: Seen, due: Sequence[str], seconds: int, restarts: bool) -> Disruption:
     """The disruption estimate, with the same keys as for an upgrade."""
     servers = [name for name in due if restarts and name in seen.control_planes]
     return {

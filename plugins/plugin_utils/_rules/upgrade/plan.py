@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import date
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING
 
 from ....module_utils._core import columns, duration
 from ....module_utils._core.finding import ERROR, WIDTHS, counted, some
@@ -32,6 +32,9 @@ from . import (
     setting_fixes,
 )
 from .gates import Limits, drain_gate, gates, gates_without_cluster, is_blocked, no_cluster, without_skipped
+
+if TYPE_CHECKING:
+    from .result import Disruption, PlanResult
 
 Batches = Sequence[Sequence[str]]
 # The number of pod names in the table; the result lists all.
@@ -85,7 +88,7 @@ class UpgradePlan:
 
     verdicts: tuple[Verdict, ...]
     path: upgrade_path.UpgradePath
-    disruption: Mapping[str, Any]
+    disruption: Disruption
     diffs: Mapping[str, Mapping[str, str]]
     support: Mapping[str, str]
     intended: tuple[upgrade_path.Hop, ...] = ()
@@ -101,15 +104,15 @@ class UpgradePlan:
         """Verdicts that refuse the upgrade."""
         return [entry for entry in self.verdicts if entry.status == ERROR]
 
-    def as_dict(self) -> dict[str, Any]:
+    def as_dict(self) -> PlanResult:
         """Plain data."""
         return {
             "allowed": not self.errors,
             "verdicts": [entry.as_dict() for entry in self.verdicts],
-            "obstacles": [one.as_dict() for one in self.due],
+            "obstacles": [obstacle.as_dict() for obstacle in self.due],
             "road": self.path.as_dict(),
             "support": dict(self.support),
-            "disruption": dict(self.disruption),
+            "disruption": self.disruption.copy(),
             "diffs": {node: dict(diffs) for node, diffs in self.diffs.items()},
             "table": table(self),
         }
@@ -125,7 +128,8 @@ def plan(seen: Seen, clients: Mapping[str, str], options: Options, today: date) 
     found = judged.path or upgrade_path.UpgradePath(wishes.target)
     # A missing release must not hide the obstacles of the steps.
     intended = found if found.hops else upgrade_path.intended(observed, wishes)
-    disturbs = {**disruption(found, seen, options), "drains_saved_by_last_hop": _saved(observed, found, wishes)}
+    disturbs = disruption(found, seen, options)
+    disturbs["drains_saved_by_last_hop"] = _saved(observed, found, wishes)
     line, running = wishes.target.line, min(observed.versions(APISERVER), default=wishes.target)
     minors = [hop.to.line for hop in intended.hops if hop.kind == upgrade_path.MINOR and not hop.trial]
     common = one_version.common(observed, seen, wishes)
@@ -208,7 +212,7 @@ def _drains(found: upgrade_path.UpgradePath, seen: Seen, options: Options) -> li
     return [drain_gate(seen, list(batches), options.accepted)]
 
 
-def disruption(found: upgrade_path.UpgradePath, seen: Seen, options: Options) -> dict[str, Any]:
+def disruption(found: upgrade_path.UpgradePath, seen: Seen, options: Options) -> Disruption:
     """Estimate API server restarts, drains, evictions, interrupted workloads, duration, and removed APIs.
 
     Pods are counted where they run now, although an evicted pod may be evicted again by a later drain.
@@ -284,7 +288,7 @@ def _diff_lines(diffs: Mapping[str, Mapping[str, str]]) -> Iterator[str]:
         yield f"\nOn {some(names)}:\n{text}"
 
 
-def disruption_lines(found: Mapping[str, Any]) -> Sequence[str]:
+def disruption_lines(found: Disruption) -> Sequence[str]:
     """The result of disruption() as text."""
     stops = " (too few control plane nodes: the API is unavailable meanwhile)" if found["api_stops"] else ""
     drains = len(found["nodes_drained"])

@@ -54,7 +54,7 @@ def test_only_budgets_without_an_operator_are_refused(pod_owner: str, budget_own
 def test_a_managed_budget_with_unhealthy_pods_still_has_to_recover() -> None:
     unhealthy = replace(model.budget(budget("Cluster")), expected=2)
     found = predict.blockers(predict.Seen((), (model.pod(pod()),), (unhealthy,)), [["w1"]], predict.Accepted())
-    assert [blocker.as_dict()["passing"] for blocker in found] == [True]
+    assert [blocker.as_entry()["passing"] for blocker in found] == [True]
 
 
 def test_huge_pages_hold_no_data() -> None:
