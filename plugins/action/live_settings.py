@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import cache
-from typing import Any
+from typing import Any, cast
 
 import yaml
 from ansible import constants
@@ -19,6 +19,7 @@ from ansible.utils.display import Display
 from ..module_utils._core import clock
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.finding import some
+from ..module_utils._core.live_model import ForRoles, LiveSettings, Probed
 from ..module_utils._core.module_call import failure
 from ..module_utils._health.system_objects import config_maps
 from ..module_utils._kubeadm import by_hand, cluster_configuration, first_change
@@ -38,27 +39,6 @@ REFUSE = "refuse"
 # Set by a playbook that applies no settings, and has edited the manifests itself.
 QUIET = "__preflight_live_quiet"
 PREFIXES = ("kubeops_", "control_plane_")
-# Facts about the running cluster that roles need, and that have no variable.
-LIVE_FACTS = (
-    "pod_subnets",
-    "idle_windows",
-    "windows_nodes",
-    "windows_unrestricted",
-    "in_service",
-    "runtime_version",
-    "runtime_repository",
-    "hardening",
-    "etcd_servers",
-    "own_autodetection",
-    "proxy_server",
-    "networks",
-    "network_policies",
-    "service_subnets",
-    "nvidia_plugins",
-    "nvidia_nodes",
-    "rotating_ca",
-    "migration",
-)
 
 display = Display()
 
@@ -80,18 +60,19 @@ class ActionModule(ActionBase):
 
     def evaluate(
         self, host: str, answer: Mapping[str, Any], variables: Mapping[str, Any], *, quiet: bool
-    ) -> dict[str, Any]:
+    ) -> Mapping[str, Any]:
         """The result for a control plane node's answer. quiet: without warnings about what a run would change."""
-        result: dict[str, Any] = {"changed": False, "kept": {}, "manual": {}, "pod_subnets": []}
-        result.update(idle_windows=False, control_plane=host)
+        result: LiveSettings = {"changed": False, "kept": {}, "manual": {}, "pod_subnets": []}
+        result.update({"idle_windows": False, "control_plane": host})
         if not host:
             return result
         if answer.get("failed"):
             return {**result, **answer}
-        if not answer.get("live"):
+        live: Probed | None = answer.get("live")
+        if not live:
             return result
         try:
-            found = compare(answer["live"], variables)
+            found = compare(live, variables)
         except ValueError as error:
             return {
                 **result,
@@ -100,24 +81,25 @@ class ActionModule(ActionBase):
             }
         kept = {host: facts(values, extra_vars.current()) for host, values in found.kept.items()}
         encrypted = self._encrypted(variables, found.kept)
-        show({host: {name: HIDDEN if name in encrypted else own[name] for name in own} for host, own in kept.items()})
+        hidden = dict.fromkeys(encrypted, HIDDEN)
+        show({host: {name: hidden.get(name, values[name]) for name in values} for host, values in kept.items()})
         # add_nodes leaves the other nodes as they are.
         warnings = found.warnings("the next create_cluster" if "kubeops_joining" in variables else "this run")
         # During a migration, nothing but the migration applies the inventory.
-        for warning in () if quiet or answer["live"].get("migration") else warnings:
+        for warning in () if quiet or live.get("migration") else warnings:
             display.warning(warning)
-        self._warn_of_rename(cluster_configuration.cluster_name(answer["live"]["cluster"]), variables)
-        live_facts = {name: answer["live"].get(name) for name in LIVE_FACTS}
-        return {
+        self._warn_of_rename(cluster_configuration.cluster_name(live["cluster"]), variables)
+        for_roles = cast(ForRoles, {name: live.get(name) for name in ForRoles.__annotations__})
+        settings: LiveSettings = {
             **result,
             "kept": kept,
             "manual": found.manual,
             "as_stored": found.as_stored,
-            "kubelet_config_lost": bool(config_maps.defect("kubelet", answer["live"]["kubelet"])),
-            "shared_kubelet": first_change.digests(answer["live"]["kubelet"]),
+            "kubelet_config_lost": bool(config_maps.defect("kubelet", live["kubelet"])),
+            "shared_kubelet": first_change.digests(live["kubelet"]),
             "encrypted": encrypted,
-            **live_facts,
         }
+        return {**settings, **for_roles}
 
     def _encrypted(self, variables: Mapping[str, Any], kept: Mapping[str, Mapping[str, Any]]) -> list[str]:
         """A kept mapping includes the inventory's entries. These facts have some from Ansible Vault."""
@@ -167,7 +149,7 @@ class Found:
         return [*taken, *despite, *([by_whom] if lines else []), *etcd_pin.stale_pins(self.kept.values())]
 
 
-def compare(answer: Mapping[str, Any], variables: Mapping[str, Any]) -> Found:
+def compare(answer: Probed, variables: Mapping[str, Any]) -> Found:
     """Compare the running cluster's settings with each host's variables."""
     groups, hostvars = variables["groups"], variables["hostvars"]
     hosts = {host: given(hostvars[host], observed.raw(hostvars, host)) for host in variables["ansible_play_hosts_all"]}
@@ -180,7 +162,7 @@ def compare(answer: Mapping[str, Any], variables: Mapping[str, Any]) -> Found:
     live = live_settings.with_manual(live, to_keep)
     advertised = answer.get("advertised", {})
     nodes = [
-        live_settings.Registered(name, tuple(own), advertised.get(name, "")) for name, own in answer["nodes"].items()
+        live_settings.Registered(name, tuple(ips), advertised.get(name, "")) for name, ips in answer["nodes"].items()
     ]
     kept = {
         host: {
@@ -191,9 +173,9 @@ def compare(answer: Mapping[str, Any], variables: Mapping[str, Any]) -> Found:
     }
     lost: dict[str, list[str]] = {}
     overridden: dict[str, None] = {}
-    for own in ({**play, **hosts[host]} for host in groups.get(GROUP, []) if host in hosts):
-        lost.update(live_settings.taken_away(live, own))
-        overridden.update(dict.fromkeys(live_settings.overridden(to_keep, own)))
+    for values in ({**play, **hosts[host]} for host in groups.get(GROUP, []) if host in hosts):
+        lost.update(live_settings.taken_away(live, values))
+        overridden.update(dict.fromkeys(live_settings.overridden(to_keep, values)))
     unkept = by_hand.not_keepable(by_hand.read(answer["manual"])) if "keep" in policies else {}
     manual = answer["manual"] if REFUSE in policies else unkept
     kept = {host: values for host, values in kept.items() if values}

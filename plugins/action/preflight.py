@@ -14,7 +14,7 @@ from datetime import date
 from functools import partial
 from importlib.util import find_spec
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import yaml
 from ansible import constants
@@ -70,6 +70,9 @@ from ..plugin_utils._run.output_path import output_path, warn_if_lost
 from ..plugin_utils._run.playbook_run import inventories, playbooks, started
 from ..plugin_utils._run.templating import templates_in
 from ..plugin_utils._run.vault import Vault
+
+if TYPE_CHECKING:
+    from ..module_utils._core.live_model import LiveSettings
 
 PHASES = ("playbook", "arguments", "given", "inventory", "nodes", "reminder")
 # Other tools' variables, read for hosts that are mapped to this collection's groups.
@@ -398,7 +401,7 @@ def reported(reports: Iterable[Mapping[str, Any]]) -> list[Finding]:
     return [Finding(**{**row, "hosts": tuple(row["hosts"])}) for row in rows if row["level"] == WARNING]
 
 
-def shared(live: Mapping[str, Any]) -> dict[str, Any]:
+def shared(live: LiveSettings) -> dict[str, Any]:
     """Settings that this play's hosts took from the cluster. They also apply to hosts outside the play."""
     return {name: value for kept in (live.get("kept") or {}).values() for name, value in kept.items() if name in SHARED}
 

@@ -34,7 +34,7 @@ EXAMPLES = r"""
 """
 
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ansible.module_utils.basic import AnsibleModule
 
@@ -42,6 +42,9 @@ from ..module_utils._core import clock, paths
 from ..module_utils._core.module_call import run_module
 from ..module_utils._kube.api import admin
 from ..module_utils._network.cni.bridge import find, from_api
+
+if TYPE_CHECKING:
+    from ..module_utils._core.live_model import NodeSubnets
 
 POLL_SECONDS = 0.5
 OPTIONS: dict[str, Any] = {
@@ -56,7 +59,7 @@ def run(module: AnsibleModule) -> dict[str, Any]:
     if module.check_mode and not Path(paths.ADMIN_CONF).exists():
         return {"changed": False, "nodes": []}
 
-    def look() -> list[dict[str, Any]]:
+    def look() -> list[NodeSubnets]:
         with admin() as api:
             nodes = from_api({"items": api.items("/api/v1/nodes")})
         for name in params["wait_for"] if not module.check_mode else ():

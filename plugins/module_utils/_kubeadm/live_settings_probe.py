@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from .._core import files, paths, simple_yaml
 from .._core.errors import KubeopsError
@@ -26,6 +26,9 @@ from . import by_hand, cluster_configuration, generate, journal
 from .cluster_probe import STATIC_PODS, node_summary
 from .probe import own_node_name
 
+if TYPE_CHECKING:
+    from .._core.live_model import Probed
+
 NAMESPACE = "kube-system"
 DAEMON_SETS = object_path("daemonsets", "", group="apps/v1")
 FIELD_MANAGER = "kubeops"
@@ -37,7 +40,7 @@ KINDS = "KubeletConfiguration,KubeProxyConfiguration"
 TIMEOUT_SECONDS = 30.0
 
 
-def probe(runner: Runner, *, manual: bool = True) -> dict[str, Any]:
+def probe(runner: Runner, *, manual: bool = True) -> Probed:
     """Return the documents and what no document says; nothing while the cluster is still being created.
 
     manual: look for manual settings, which runs kubeadm several times.

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from copy import deepcopy
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ansible.errors import AnsibleError
 from ansible.module_utils.parsing.convert_bool import boolean
@@ -22,6 +22,9 @@ from .._ansible.variables import HostVars
 from .._inventory import playbook_inputs, reading
 from .._inventory.schema import BY_NAME, LEFT_ALONE
 from . import observed
+
+if TYPE_CHECKING:
+    from ...module_utils._core.live_model import LiveSettings
 
 ROLES = Path(__file__).parents[3] / "roles"
 # Not templated here. Ansible templates other hosts' variables on access; templating all of them would be slow, and
@@ -105,7 +108,7 @@ class Host:
         return observed.node(self.get("ansible_facts"))
 
     @property
-    def live(self) -> Mapping[str, Any]:
+    def live(self) -> LiveSettings:
         """The live cluster's settings, as preflight has read them; empty if it has not."""
         return observed.live(self.variables)
 

@@ -6,10 +6,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from .._ansible import variables
 from .runs import this_run
+
+if TYPE_CHECKING:
+    from ...module_utils._core.live_model import LiveSettings
 
 FACT = "kubeops_node"
 RUN = "run"
@@ -37,9 +40,9 @@ def raw(hostvars: Mapping[str, Any], host: str) -> Mapping[str, Any]:
     return variables.untemplated(hostvars, host)
 
 
-def live(task_vars: Mapping[str, Any]) -> Mapping[str, Any]:
+def live(task_vars: Mapping[str, Any]) -> LiveSettings:
     """The result of the module live_settings; empty if the run has not read them."""
-    found: Mapping[str, Any] = task_vars.get(LIVE) or {}
+    found: LiveSettings = task_vars.get(LIVE) or {}
     return found
 
 

@@ -12,11 +12,14 @@ import ipaddress
 import json
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ..._core import paths
 from ..._core.errors import KubeopsError
 from ..._kube import api_object
+
+if TYPE_CHECKING:
+    from ..._core.live_model import NodeSubnets
 
 CNI_VERSION = "1.0.0"
 # network-online.target does not wait for an interface whose driver loads late.
@@ -61,7 +64,7 @@ class Node:
     addresses: tuple[str, ...]
     pod_cidrs: tuple[str, ...]
 
-    def as_dict(self) -> dict[str, Any]:
+    def as_dict(self) -> NodeSubnets:
         """For a module's result."""
         return {"name": self.name, "addresses": list(self.addresses), "pod_cidrs": list(self.pod_cidrs)}
 

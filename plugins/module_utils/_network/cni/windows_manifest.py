@@ -12,10 +12,13 @@ from __future__ import annotations
 import hashlib
 import json
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ..._kube import api_object
 from .vxlan import BACKEND, HNS_NETWORK
+
+if TYPE_CHECKING:
+    from ..._core.live_model import WindowsNode
 
 Document = dict[str, Any]
 
@@ -62,19 +65,21 @@ def documents(
     ]
 
 
-def windows_nodes(nodes: Iterable[Mapping[str, Any]], flannel_pods: Iterable[Mapping[str, Any]]) -> dict[str, Document]:
-    """For each Windows Node, whether it has the label MANAGED and a pod of FLANNEL, and whether that pod is ready."""
+def windows_nodes(
+    nodes: Iterable[Mapping[str, Any]], flannel_pods: Iterable[Mapping[str, Any]]
+) -> dict[str, WindowsNode]:
+    """The Windows Nodes by name."""
     ready = {pod["spec"].get("nodeName"): api_object.is_ready(pod) for pod in flannel_pods}
-    labels = {node["metadata"]["name"]: node["metadata"].get("labels", {}) for node in nodes}
+    by_node = {node["metadata"]["name"]: node["metadata"].get("labels", {}) for node in nodes}
     return {
-        name: {"labelled": MANAGED in own, "has_pod": name in ready, "pod_ready": ready.get(name, False)}
-        for name, own in labels.items()
-        if own.get(OS) == "windows"
+        name: {"labelled": MANAGED in labels, "has_pod": name in ready, "pod_ready": ready.get(name, False)}
+        for name, labels in by_node.items()
+        if labels.get(OS) == "windows"
     }
 
 
-def idle(daemon_sets: Iterable[Mapping[str, Any]], nodes: Mapping[str, Document]) -> bool:
-    """Whether the DaemonSets exist, but no node uses them. nodes: see windows_nodes."""
+def idle(daemon_sets: Iterable[Mapping[str, Any]], nodes: Mapping[str, WindowsNode]) -> bool:
+    """Whether the DaemonSets exist, but no node uses them."""
     there = any(item["metadata"]["name"] == PROXY for item in daemon_sets)
     return there and not any(node["labelled"] or node["pod_ready"] for node in nodes.values())
 

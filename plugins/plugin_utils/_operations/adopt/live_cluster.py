@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import yaml
 
@@ -19,11 +19,14 @@ from ..._inventory.live_settings import LiveCluster
 from ..._rules import migration
 from ..._run.control_plane import GROUP
 
+if TYPE_CHECKING:
+    from ....module_utils._core.live_model import Probed
+
 # The ConfigMap that each document of the answer comes from.
 SOURCES = {"cluster": KUBEADM_CONFIG, "kubelet": KUBELET_CONFIG, "kube_proxy": PROXY_CONFIG}
 
 
-def read(answer: Mapping[str, Any], groups: Mapping[str, Any], known: Collection[str]) -> LiveCluster:
+def read(answer: Probed, groups: Mapping[str, Any], known: Collection[str]) -> LiveCluster:
     """Parse the documents, which the node returns as text. known: names of the variables that are set."""
     defaults = [document for document in yaml.safe_load_all(answer["defaults"]) if document]
     own_balancer = answer["balanced"] or "kubeops_vip" in known or bool(groups.get("load_balancers"))
@@ -45,7 +48,7 @@ def read(answer: Mapping[str, Any], groups: Mapping[str, Any], known: Collection
     )
 
 
-def refuse_migration(answer: Mapping[str, Any]) -> None:
+def refuse_migration(answer: Probed) -> None:
     """An adopted inventory would keep the temporary settings, and mix old and new values."""
     if found := migration.of_records([answer.get("migration")]):
         raise Refusal(
@@ -88,7 +91,7 @@ def _document(answer: Mapping[str, Any], name: str) -> dict[str, Any]:
     )
 
 
-def _vxlan(answer: Mapping[str, Any], groups: Mapping[str, Any]) -> str:
+def _vxlan(answer: Probed, groups: Mapping[str, Any]) -> str:
     """flannel's default settings need no variable, unless Windows workers would make the collection change them."""
-    found = str(answer["vxlan"]) if answer["network"] == "flannel" else ""
+    found = answer["vxlan"] if answer["network"] == "flannel" else ""
     return found if found == vxlan.WINDOWS or groups.get("windows_workers") else ""

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import re
-from typing import Any
+from typing import Any, Literal
 
 from ....module_utils._core.errors import KubeopsError
 from ....module_utils._host.runtime import effective, handlers
@@ -82,7 +82,7 @@ def _bundled(host: Host) -> str:
     return bundled_runtime.choose(versions, found_version(host), asked, running)
 
 
-def live(host: Host, name: str) -> str:
+def live(host: Host, name: Literal["runtime_version", "runtime_repository"]) -> str:
     """A value that a control plane of the live cluster reported; empty for a new cluster."""
     return str(host.live.get(name) or "")
 
