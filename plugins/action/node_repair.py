@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ansible.plugins.action import ActionBase
 
@@ -19,6 +19,9 @@ from ..plugin_utils._operations.health import diagnosis, repair
 from ..plugin_utils._run import host, observed, several_lines
 from ..plugin_utils._run.control_plane import GROUP, ControlPlanes
 from . import live_settings
+
+if TYPE_CHECKING:
+    from ..module_utils._core.node_model import NodeFacts
 
 MODULE = "kubeops.cluster.node_repair"
 # Every diagnosis has packed this module already. To pack another one would take longer than to run it.
@@ -64,7 +67,9 @@ class ActionModule(live_settings.ActionModule):
         return result
 
     def _compare(self, here: host.Host, options: Mapping[str, Any], variables: dict[str, Any]) -> dict[str, Any]:
-        components, facts = options["components"], dict(options["facts"])
+        components = options["components"]
+        facts: NodeFacts = {}
+        facts.update(options["facts"])
         if RUNTIME in components:
             facts.update(self._execute_module(READER, {"read": "runtime"}, task_vars=variables).get("facts", {}))
         here = repair.with_facts(here, facts)

@@ -199,7 +199,7 @@ evidence:
 """
 
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ansible.module_utils.basic import AnsibleModule
 
@@ -224,6 +224,9 @@ from ..module_utils._kubeadm import (
     safety,
 )
 from ..module_utils._kubeadm.confirmation import require_confirmation
+
+if TYPE_CHECKING:
+    from ..module_utils._core.node_model import Kubernetes
 
 
 def main() -> None:
@@ -260,7 +263,7 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
         return {**planned.as_result(), **_act(module, observed, planned, cluster, node)}
 
 
-def _predict(runner: Runner, observed: dict[str, Any], cluster: config.Cluster, node: config.Node) -> None:
+def _predict(runner: Runner, observed: Kubernetes, cluster: config.Cluster, node: config.Node) -> None:
     """Run a dry run if kubeadm and its patches are already on the node."""
     patched = not node.patches or Path(node.patches).is_dir()
     if observed["state"] == "absent" and runner.which("kubeadm") and patched:
@@ -268,7 +271,7 @@ def _predict(runner: Runner, observed: dict[str, Any], cluster: config.Cluster, 
 
 
 def _act(
-    module: AnsibleModule, observed: dict[str, Any], planned: Plan, cluster: config.Cluster, node: config.Node
+    module: AnsibleModule, observed: Kubernetes, planned: Plan, cluster: config.Cluster, node: config.Node
 ) -> dict[str, Any]:
     runner, phases = Runner(module), []
     if planned.steps[0].action == plan.RESET:

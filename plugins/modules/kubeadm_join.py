@@ -151,7 +151,7 @@ failed_phase:
 """
 
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ansible.module_utils.basic import AnsibleModule
 
@@ -173,6 +173,9 @@ from ..module_utils._kubeadm import (
     probe,
 )
 from ..module_utils._kubeadm.confirmation import require_confirmation
+
+if TYPE_CHECKING:
+    from ..module_utils._core.node_model import Kubernetes
 
 _SECRET = {"type": "str", "default": "", "no_log": True}
 # Only the secrets are no_log: ansible-core 2.22 would mask the endpoint in all later output, also in printed commands.
@@ -230,12 +233,12 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
         return {**result, **_act(runner, params, observed, planned, known)}
 
 
-def _questions(runner: Runner, observed: dict[str, Any], on_partial: str) -> dict[str, Any]:
+def _questions(runner: Runner, observed: Kubernetes, on_partial: str) -> dict[str, Any]:
     """What the control plane needs to know of this node before it issues credentials."""
     return {"forget": plan.forget(observed, on_partial), "programs": probe.programs(runner)}
 
 
-def _prepare(runner: Runner, role: str, observed: dict[str, Any], planned: Plan) -> None:
+def _prepare(runner: Runner, role: str, observed: Kubernetes, planned: Plan) -> None:
     """Stop the node from registering again, and record that: its files alone may look complete to the next run."""
     if plan.leftovers(observed):
         journal.begin(planned.steps[0].action, role)
@@ -243,7 +246,7 @@ def _prepare(runner: Runner, role: str, observed: dict[str, Any], planned: Plan)
 
 
 def _act(
-    runner: Runner, params: dict[str, Any], observed: dict[str, Any], planned: Plan, known: plan.Known | None
+    runner: Runner, params: dict[str, Any], observed: Kubernetes, planned: Plan, known: plan.Known | None
 ) -> dict[str, Any]:
     node, given = argspec.node(params["node"]), dict(params["credentials"])
     component_files.require(given.get("files") or {})

@@ -18,7 +18,7 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from importlib import metadata
 from pathlib import Path
-from typing import Any, Callable
+from typing import TYPE_CHECKING, Any, Callable
 
 from .._core import files, interpreter, paths, selinux, session_proxy, side_by_side
 from .._core.errors import KubeopsError
@@ -34,6 +34,9 @@ from .._host.systemd.probe import read_units
 from .._kubeadm import graceful_shutdown, installation, pod_limits
 from .._kubeadm.probe import probe_kubernetes
 from .._network.load_balancer import kind
+
+if TYPE_CHECKING:
+    from .._core import node_model
 
 SCHEMA = 1
 THREADS = 8
@@ -95,7 +98,7 @@ def probe_node(
     return {"schema": SCHEMA, **facts, "notes": notes}
 
 
-def _python(runner: Runner) -> dict[str, str | None]:
+def _python(runner: Runner) -> node_model.Python:
     """The Python that modules run in."""
     try:
         cryptography: str | None = metadata.version("cryptography")
@@ -104,7 +107,7 @@ def _python(runner: Runner) -> dict[str, str | None]:
     return {"version": platform.python_version(), "cryptography": cryptography, "other": interpreter.other()}
 
 
-def _automation(runner: Runner) -> dict[str, Any]:
+def _automation(runner: Runner) -> node_model.Automation:
     """Programs that change the machine by themselves."""
     kubelet = files.read_text(paths.KUBELET_CONFIG) or ""
     return {
@@ -118,7 +121,7 @@ def _automation(runner: Runner) -> dict[str, Any]:
     }
 
 
-def _proxy(runner: Runner) -> dict[str, Any]:
+def _proxy(runner: Runner) -> node_model.Proxy:
     """Without the URLs, which may contain passwords. Go prefers NO_PROXY to no_proxy."""
     return {
         "session": sorted(session_proxy.names()),
@@ -145,11 +148,11 @@ def _container(runner: Runner) -> str | None:
     return _line("/run/systemd/container")
 
 
-def _os(runner: Runner) -> dict[str, Any]:
+def _os(runner: Runner) -> node_model.System:
     return parse.os_release(_text("/etc/os-release") or _text("/usr/lib/os-release"))
 
 
-def _time(runner: Runner) -> dict[str, Any]:
+def _time(runner: Runner) -> node_model.Time:
     """The time service is filled in from `services`."""
     return {"unix": time.time(), "synchronized": _synchronized(), "service": None}
 
@@ -163,7 +166,7 @@ def _synchronized() -> bool:
     return bool(state != TIME_ERROR)
 
 
-def _cgroup(runner: Runner) -> dict[str, Any]:
+def _cgroup(runner: Runner) -> node_model.Cgroup:
     """Version 1 includes the hybrid layout: the kubelet takes controllers from v1 there."""
     if not Path("/sys/fs/cgroup").is_dir():
         raise FileNotFoundError("/sys/fs/cgroup is not mounted")
@@ -173,11 +176,11 @@ def _cgroup(runner: Runner) -> dict[str, Any]:
     return {"version": 2, "controllers": unified.split()}
 
 
-def _migration(runner: Runner) -> dict[str, Any]:
+def _migration(runner: Runner) -> node_model.Migration:
     return {"record": _text(paths.MIGRATION), "pending": _text(paths.MIGRATION_PENDING).split()}
 
 
-def _swap(runner: Runner) -> dict[str, list[str]]:
+def _swap(runner: Runner) -> node_model.Swap:
     seen = kernel.read_swap()
     return {"active": list(seen.active), "fstab": list(fstab_swaps(seen.fstab)), "units": list(seen.at_boot)}
 
@@ -193,7 +196,7 @@ def _sysctls(runner: Runner) -> dict[str, str]:
     return {name: value for name, value in values.items() if value is not None}
 
 
-def _addresses(runner: Runner) -> list[dict[str, Any]]:
+def _addresses(runner: Runner) -> list[node_model.Address]:
     return parse.addresses(runner.run(["ip", "-json", "address"], timeout=COMMAND_TIMEOUT).stdout)
 
 
@@ -216,14 +219,22 @@ def _source_address(family: socket.AddressFamily, target: str) -> str:
         return str(chooser.getsockname()[0])
 
 
-def _listening(runner: Runner) -> list[dict[str, Any]]:
+def _listening(runner: Runner) -> list[node_model.Listener]:
     found = [
         entry
         for name, protocol in (("tcp", "tcp"), ("tcp6", "tcp"), ("udp", "udp"), ("udp6", "udp"))
         for entry in parse.sockets(_text(f"/proc/net/{name}"), protocol)
     ]
     owners = _socket_owners({entry["inode"] for entry in found})
-    rows = [{"process": owners.get(entry.pop("inode")), **entry} for entry in found]
+    rows: list[node_model.Listener] = [
+        {
+            "process": owners.get(entry["inode"]),
+            "port": entry["port"],
+            "protocol": entry["protocol"],
+            "address": entry["address"],
+        }
+        for entry in found
+    ]
     return sorted(rows, key=lambda row: (row["port"], row["protocol"], row["address"]))
 
 
@@ -278,14 +289,14 @@ def _kernel_modules_offered(runner: Runner) -> bool | None:
     return "kernel-modules-extra" in result.stdout
 
 
-def _binaries(runner: Runner) -> dict[str, dict[str, str | None]]:
+def _binaries(runner: Runner) -> dict[str, node_model.Binary]:
     """Installed binaries; version is None if the binary does not print it, and error says why one did not run."""
     found = {name: path for name in VERSION_OPTIONS if (path := runner.which(name))}
     with ThreadPoolExecutor(THREADS) as pool:
         return dict(zip(found, pool.map(lambda name: _binary(runner, name, found[name]), found)))
 
 
-def _binary(runner: Runner, name: str, path: str) -> dict[str, str | None]:
+def _binary(runner: Runner, name: str, path: str) -> node_model.Binary:
     try:
         result = runner.run([path, *VERSION_OPTIONS[name]], timeout=VERSION_TIMEOUT, check=False)
     except KubeopsError as error:
@@ -293,13 +304,15 @@ def _binary(runner: Runner, name: str, path: str) -> dict[str, str | None]:
     return {"path": path, "version": parse.program_version(name, result.stdout + result.stderr)}
 
 
-def _services(runner: Runner) -> dict[str, dict[str, Any]]:
+def _services(runner: Runner) -> dict[str, node_model.Service]:
     units = read_units(runner, SERVICES)
-    found = {name: {"loaded": one.loaded, "active": one.active, "enabled": one.enabled} for name, one in units.items()}
+    found: dict[str, node_model.Service] = {
+        name: {"loaded": unit.loaded, "active": unit.active, "enabled": unit.enabled} for name, unit in units.items()
+    }
     return {**found, "kubelet": {**found["kubelet"], "state": hold.state(units["kubelet"])}}
 
 
-def _runtime(runner: Runner) -> dict[str, Any]:
+def _runtime(runner: Runner) -> node_model.Runtime:
     """The runtime that the kubelet is configured for, else the first one found; name is None if there is none."""
     endpoint = parse.runtime_endpoint(_text(paths.KUBELET_CONFIG), _text(paths.KUBELET_FLAGS))
     for name, runtime in RUNTIMES.items():

@@ -10,11 +10,14 @@ from __future__ import annotations
 
 import re
 from pathlib import Path
-from typing import TypedDict
+from typing import TYPE_CHECKING
 
 from .._core import files
 from .bundle import index
 from .packages import repositories, sources
+
+if TYPE_CHECKING:
+    from .._core.node_model import Nvidia
 
 REPOSITORY = repositories.NVIDIA
 # The binaries of the package nvidia-container-toolkit-base.
@@ -29,28 +32,12 @@ _LIBRARIES = ("usr/lib/*-linux-gnu/libnvidia-ml.so.1", "usr/lib64/libnvidia-ml.s
 _VERSION = re.compile(r"\b\d{3,}(?:\.\d+)+\b")
 
 
-class Facts(TypedDict):
-    """module, library: the versions of the loaded kernel module and of the driver's libraries; empty if missing.
-
-    smi: whether nvidia-smi is installed. toolkit: where the toolkit came from; empty if it is not installed.
-    configured: whether this collection has set up the node's GPUs.
-    """
-
-    module: str
-    library: str
-    gpus: int
-    smi: bool
-    toolkit: str
-    configured: bool
-    operator: bool
-
-
 def has_operator(root: str = "/") -> bool:
     """Whether the GPU Operator has configured the container runtime. This also holds while its pods are down."""
     return any(Path(f"{root}{OPERATOR}").glob("nvidia-container-runtime*"))
 
 
-def observe(root: str = "/") -> Facts:
+def observe(root: str = "/") -> Nvidia:
     """The fact nvidia."""
     libraries = [path.resolve() for pattern in _LIBRARIES for path in sorted(Path(root).glob(pattern)) if path.exists()]
     return {
@@ -77,7 +64,7 @@ def _toolkit(root: str) -> str:
     return FROM_BUNDLE if CTK in index.loads(files.read_text(f"{root}{index.PATH}")).files else FROM_ELSEWHERE
 
 
-def driver_problem(facts: Facts) -> str:
+def driver_problem(facts: Nvidia) -> str:
     """Why containers cannot use a GPU; empty if the driver is ready (pure)."""
     if not facts["library"]:
         return "the NVIDIA driver's libraries are not installed"

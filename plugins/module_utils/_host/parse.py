@@ -10,9 +10,12 @@ import re
 import shlex
 from collections.abc import Mapping
 from ipaddress import ip_address
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from .systemd.environment import flags_in
+
+if TYPE_CHECKING:
+    from .._core.node_model import Address, System
 
 # Kubernetes' names for what `uname -m` says.
 ARCHITECTURES = {
@@ -32,8 +35,8 @@ def architecture(machine: str) -> str:
     return ARCHITECTURES.get(machine, machine)
 
 
-def os_release(text: str) -> dict[str, Any]:
-    """/etc/os-release: id, version_id, codename, id_like (list), pretty_name."""
+def os_release(text: str) -> System:
+    """/etc/os-release."""
     values: dict[str, str] = {}
     for line in text.splitlines():
         name, separator, value = line.partition("=")
@@ -73,9 +76,9 @@ def module_names(index: str) -> set[str]:
     return {name.replace("-", "_") for name in names if name}
 
 
-def addresses(ip_json: str) -> list[dict[str, Any]]:
-    """`ip -json address`: interface, address, prefix, family (ipv4, ipv6), mac; loopback and link-local left out."""
-    rows = []
+def addresses(ip_json: str) -> list[Address]:
+    """`ip -json address`, without loopback and link-local addresses."""
+    rows: list[Address] = []
     for link in json.loads(ip_json or "[]"):
         for entry in link.get("addr_info", ()):
             if entry.get("scope") in ("host", "link") or "local" not in entry:

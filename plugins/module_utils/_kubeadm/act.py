@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING
 
 from .._core import clock, files, paths, workdir
 from .._core.errors import KubeopsError
@@ -20,6 +20,9 @@ from .._core.runner import Runner
 from .._etcd import service_data
 from .._kube import api, startup_taint, static_pod
 from . import command, config, dry_run, journal, kubelet_flags, kubelet_unit, local_health, output, plan, probe, state
+
+if TYPE_CHECKING:
+    from .._core.node_model import Kubernetes
 
 # kubeadm's own timeouts are much shorter; this one only prevents a run from hanging forever.
 TIMEOUT_SECONDS = 1200.0
@@ -159,7 +162,7 @@ def set_aside(data: str) -> None:
         shutil.move(str(member), f"{data.rstrip('/')}.{clock.now():%Y%m%dT%H%M%SZ}")
 
 
-def verify(runner: Runner, role: str) -> dict[str, Any]:
+def verify(runner: Runner, role: str) -> Kubernetes:
     """Observe until the node is a complete member with its role; raises KubeopsError when it does not become one.
 
     kubeadm join ends when the kubelet has its certificate, moments before it registers its Node.
@@ -172,11 +175,11 @@ def verify(runner: Runner, role: str) -> dict[str, Any]:
     return observed
 
 
-def _is_complete(observed: dict[str, Any], role: str) -> bool:
+def _is_complete(observed: Kubernetes, role: str) -> bool:
     return bool(observed["state"] == state.COMPLETE and observed["role"] == role)
 
 
-def _incomplete(observed: dict[str, Any]) -> KubeopsError:
+def _incomplete(observed: Kubernetes) -> KubeopsError:
     return KubeopsError(
         "kubeadm succeeded, but the node is not fully set up",
         seen="; ".join(observed["evidence"]) or f"state {observed['state']}, role {observed['role']}",

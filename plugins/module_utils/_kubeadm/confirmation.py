@@ -5,14 +5,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import Any
+from typing import TYPE_CHECKING
 
 from .._core.plan import Plan, refuse
 from . import identity, plan
 
+if TYPE_CHECKING:
+    from .._core.node_model import Kubernetes
 
-def require_confirmation(observed: Mapping[str, Any], planned: Plan, confirm: str, cluster_name: str) -> None:
+
+def require_confirmation(observed: Kubernetes, planned: Plan, confirm: str, cluster_name: str) -> None:
     """Raise Refusal when a node that was a member of a cluster would be reset, unless that was confirmed."""
     if plan.empties(planned):
         refuse(plan.refuse_unconfirmed(observed, confirm, cluster_name, identity.here(cluster_name)))

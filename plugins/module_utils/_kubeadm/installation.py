@@ -11,12 +11,15 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from .._core import files, paths
 from .._core.runner import Runner
 from .._host.systemd import environment
 from . import kubelet_settings
+
+if TYPE_CHECKING:
+    from .._core.node_model import Installation
 
 PROPERTIES = "LoadState,FragmentPath,DropInPaths,ExecStart,Environment,EnvironmentFiles"
 # The kubeadm package and a bundle install this drop-in. It also applies to a unit in /etc, and replaces its ExecStart.
@@ -30,7 +33,7 @@ OWNERS = (("dpkg-query", "--search"), ("rpm", "--query", "--file"))
 _VARIABLE = re.compile(r"\$\{?(\w+)\}?")
 
 
-def observe(runner: Runner) -> dict[str, Any]:
+def observe(runner: Runner) -> Installation:
     """Return the section installation of the node's facts."""
     shown = runner.run(["systemctl", "show", "kubelet", f"--property={PROPERTIES}"], timeout=TIMEOUT_SECONDS).stdout
     texts = {path: files.read_text(path) or "" for path in environment_files(shown)}
@@ -39,12 +42,16 @@ def observe(runner: Runner) -> dict[str, Any]:
         # A wrapper script hides the flags, so only the running process can tell.
         config = _flag(kubelet_settings.running_flags(), "config") or paths.KUBELET_CONFIG
         unit.update(program="", config=config, reads_flags=True, has_kubeconfig=True)
-    own = bool(unit["config"]) and Path(unit["config"]).resolve() == Path(paths.KUBELET_CONFIG).resolve()
-    read = {paths.KUBELET_CONFIG: own, paths.KUBELET_FLAGS: unit.pop("reads_flags")}
-    found = {"kubeadm": runner.which("kubeadm"), "kubelet": runner.which("kubelet"), "unit": unit.pop("program")}
-    unusual = bool(unit["unit"]) and not (own or unit["kubeadm_drop_in"])
+    is_kubeadms = bool(unit["config"]) and Path(unit["config"]).resolve() == Path(paths.KUBELET_CONFIG).resolve()
+    read = {paths.KUBELET_CONFIG: is_kubeadms, paths.KUBELET_FLAGS: unit["reads_flags"]}
+    found = {"kubeadm": runner.which("kubeadm"), "kubelet": runner.which("kubelet"), "unit": unit["program"]}
+    unusual = bool(unit["unit"]) and not (is_kubeadms or unit["kubeadm_drop_in"])
     return {
-        **unit,
+        "unit": unit["unit"],
+        "config": unit["config"],
+        "has_kubeconfig": unit["has_kubeconfig"],
+        "kubeadm_drop_in": unit["kubeadm_drop_in"],
+        "node_ip": unit["node_ip"],
         "start_overridden": unusual and _is_overridden(shown),
         "drop_in_removed": unusual and is_packaged(runner, PACKAGED_KUBEADM),
         "unread": [path for path in read if unit["unit"] and not read[path]],

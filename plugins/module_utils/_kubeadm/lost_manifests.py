@@ -9,7 +9,7 @@ import ipaddress
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from .._core import files, paths, simple_yaml
 from .._core.plan import Plan, Refused, Step, named_diff
@@ -21,6 +21,9 @@ from .._pki import load
 from . import component, config, containers, drift, generate, state
 from .local_health import API_SERVER, ETCD
 
+if TYPE_CHECKING:
+    from .._core.node_model import Kubernetes
+
 MANIFEST = "manifest"
 UNENCRYPTED = Refused(
     "made_with",
@@ -30,10 +33,10 @@ UNENCRYPTED = Refused(
 )
 
 
-def established(observed: Mapping[str, Any]) -> bool:
+def established(observed: Kubernetes) -> bool:
     """Whether kubeadm once finished on this control plane node, and nothing has begun to remove it (pure)."""
     markers = observed["markers"]
-    finished = all(markers[name] for name in ("ca", "kubelet_conf", "kubelet_config"))
+    finished = markers["ca"] and markers["kubelet_conf"] and markers["kubelet_config"]
     undone = markers["unfinished"] or markers["bootstrap_conf"] or markers["etcd_member"] is False
     return bool(observed["role"] == state.CONTROL_PLANE and finished and not undone)
 
@@ -48,7 +51,7 @@ def is_pod(text: str) -> bool:
         return False
 
 
-def observe(runner: Runner, observed: Mapping[str, Any], cluster: config.Cluster, node: config.Node) -> Plan:
+def observe(runner: Runner, observed: Kubernetes, cluster: config.Cluster, node: config.Node) -> Plan:
     """Plan the manifests to write. One that an operation has moved aside, or whose component runs, is left alone."""
     names = [name for name in generate.MANIFESTS if name != ETCD or not cluster.external_etcd]
     texts = {name: files.read_text(str(static_pods.manifest(name))) for name in names}

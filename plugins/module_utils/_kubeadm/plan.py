@@ -7,12 +7,15 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any
+from typing import TYPE_CHECKING
 
 from .._core.plan import Plan, Refused, Step
 from .._version.skew import POLICY
 from .._version.version import KubeVersion
 from . import state
+
+if TYPE_CHECKING:
+    from .._core.node_model import Kubernetes, MarkerData
 
 INIT = "init"
 JOIN = "join"
@@ -35,7 +38,7 @@ class Known:
     etcd_voter: bool = False
 
 
-def plan_init(observed: Mapping[str, Any], node_name: str, on_partial: str) -> Plan:
+def plan_init(observed: Kubernetes, node_name: str, on_partial: str) -> Plan:
     """Plan the steps that make this node the first control plane.
 
     observed is what probe_kubernetes returns.
@@ -58,7 +61,7 @@ def plan_init(observed: Mapping[str, Any], node_name: str, on_partial: str) -> P
     return _partial(observed, node_name, INIT, on_partial)
 
 
-def plan_join(observed: Mapping[str, Any], node_name: str, role: str, on_partial: str, known: Known | None) -> Plan:
+def plan_join(observed: Kubernetes, node_name: str, role: str, on_partial: str, known: Known | None) -> Plan:
     """Plan the steps that join this node with the given role.
 
     known is None until a control plane has been queried.
@@ -73,7 +76,7 @@ def plan_join(observed: Mapping[str, Any], node_name: str, role: str, on_partial
     return _plan_join_without_reset(observed, node_name, on_partial, known)
 
 
-def _plan_join_without_reset(observed: Mapping[str, Any], node_name: str, on_partial: str, known: Known | None) -> Plan:
+def _plan_join_without_reset(observed: Kubernetes, node_name: str, on_partial: str, known: Known | None) -> Plan:
     if observed["markers"]["unfinished"] == INIT:
         return _refused(
             "partial_init",
@@ -93,12 +96,12 @@ def _plan_join_without_reset(observed: Mapping[str, Any], node_name: str, on_par
     return _partial(observed, node_name, JOIN, on_partial)
 
 
-def _has_member_data(markers: Mapping[str, Any]) -> bool:
+def _has_member_data(markers: MarkerData) -> bool:
     """The data of an etcd service is no reason to reset the node."""
     return bool(markers["etcd_data"] and not markers.get("etcd_service"))
 
 
-def forget(observed: Mapping[str, Any], on_partial: str) -> str:
+def forget(observed: Kubernetes, on_partial: str) -> str:
     """Return what to remove from the cluster: kubeadm refuses to join under the name of a Ready Node.
 
     https://github.com/kubernetes/kubernetes/blob/v1.36.0/cmd/kubeadm/app/cmd/phases/join/kubelet.go
@@ -114,16 +117,14 @@ def empties(planned: Plan) -> bool:
     return RESET in [step.action for step in planned.steps]
 
 
-def keeps_etcd(observed: Mapping[str, Any], planned: Plan, known: Known | None) -> bool:
+def keeps_etcd(observed: Kubernetes, planned: Plan, known: Known | None) -> bool:
     """Tell whether a resumed join keeps a finished etcd member: it is a voter and has its manifest and data."""
     markers = observed["markers"]
     finished = known is not None and known.etcd_voter and "etcd" in markers["manifests"] and markers["etcd_data"]
     return bool(finished) and not empties(planned)
 
 
-def refuse_unconfirmed(
-    observed: Mapping[str, Any], confirm: str, cluster_name: str, cluster: str
-) -> tuple[Refused, ...]:
+def refuse_unconfirmed(observed: Kubernetes, confirm: str, cluster_name: str, cluster: str) -> tuple[Refused, ...]:
     """Resetting a former cluster member needs the same confirmation as a restore.
 
     cluster: which one that is, as an operator recognises it.
@@ -141,7 +142,7 @@ def refuse_unconfirmed(
     )
 
 
-def _spared(observed: Mapping[str, Any], on_partial: str) -> str:
+def _spared(observed: Kubernetes, on_partial: str) -> str:
     """A working control plane is resumed, never reset, unless a reset has already begun."""
     markers = observed["markers"]
     spared = on_partial == RESET and state.works(markers) and markers["unfinished"] != RESET
@@ -180,12 +181,12 @@ def refuse_newer(programs: Mapping[str, str], server: str) -> tuple[Refused, ...
     )
 
 
-def leftovers(observed: Mapping[str, Any]) -> bool:
+def leftovers(observed: Kubernetes) -> bool:
     """Whether kubeadm's preflight checks would fail on the leftovers of an earlier attempt."""
     return bool(observed["state"] == state.PARTIAL)
 
 
-def _plan_join_of_bare_node(observed: Mapping[str, Any], node_name: str, on_partial: str, known: Known | None) -> Plan:
+def _plan_join_of_bare_node(observed: Kubernetes, node_name: str, on_partial: str, known: Known | None) -> Plan:
     if known is not None and known.etcd_member and on_partial != RESET:
         return _refused(
             "stale_etcd_member",
@@ -205,7 +206,7 @@ def _one(action: str, node_name: str, reason: str) -> Plan:
     )
 
 
-def _already(observed: Mapping[str, Any], node_name: str, role: str) -> Plan:
+def _already(observed: Kubernetes, node_name: str, role: str) -> Plan:
     if observed["role"] != role:
         return _refused(
             "other_role",
@@ -225,7 +226,7 @@ def _already(observed: Mapping[str, Any], node_name: str, role: str) -> Plan:
     return Plan()
 
 
-def _partial(observed: Mapping[str, Any], node_name: str, action: str, on_partial: str) -> Plan:
+def _partial(observed: Kubernetes, node_name: str, action: str, on_partial: str) -> Plan:
     evidence = "; ".join(observed["evidence"])
     if on_partial == RESUME:
         plan = _one(action, node_name, f"resume an unfinished run: {evidence}")
@@ -243,14 +244,14 @@ def _partial(observed: Mapping[str, Any], node_name: str, action: str, on_partia
     return Plan(plan.steps, (), {"node": node_name, "kubernetes": state.PARTIAL}, plan.after)
 
 
-def _only_files(observed: Mapping[str, Any], operation: str) -> bool:
+def _only_files(observed: Kubernetes, operation: str) -> bool:
     """Our own init or join left certificates, kubeconfigs or manifests, but etcd never wrote a byte."""
     markers = observed["markers"]
     return markers["unfinished"] == operation and not state.has_stacked_etcd_data(markers)
 
 
 def _refused(
-    rule: str, observed: Mapping[str, Any], fix: str, *, evidence: str = "", variable: str = "kubeops_on_partial"
+    rule: str, observed: Kubernetes, fix: str, *, evidence: str = "", variable: str = "kubeops_on_partial"
 ) -> Plan:
     seen = evidence or "; ".join(observed["evidence"])
     return Plan(refusals=(Refused(rule, seen, variable, fix),))

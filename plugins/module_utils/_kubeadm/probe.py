@@ -9,7 +9,7 @@ import json
 from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from .._core import clock, files, http, key_order, paths
 from .._core.errors import KubeopsError
@@ -22,6 +22,9 @@ from .._kube.api import ApiClient, authenticated
 from .._kube.kubelet_api import as_kubelet
 from . import ca_hash, journal, made_with, state
 
+if TYPE_CHECKING:
+    from .._core.node_model import Kubernetes
+
 # A local API server answers in milliseconds or is not there.
 TIMEOUT_SECONDS = 2.0
 # On a busy machine etcd keeps all API servers waiting at the same moment, and for a while none says that it is ready.
@@ -33,19 +36,8 @@ UNUSED = 1
 CONTROL_PLANE_LABEL = "node-role.kubernetes.io/control-plane"
 
 
-def probe_kubernetes(runner: Runner) -> dict[str, Any]:
-    """Return what is known of Kubernetes on this node.
-
-    Keys: state, role, node_name, server (API server URL of the kubelet), cluster_ca
-    (hash of the CA's public key, the same on all nodes of one cluster), markers,
-    evidence, api_ready (bool, None where no API server belongs), kubelet_healthy
-    (bool, None where no kubelet belongs), components ({name: {image, version}}),
-    made_with (settings fixed at cluster creation, empty on workers), api_server_files (see that function),
-    etcd_member (bool, None where there is no local etcd or no member answers),
-    etcd_settled (bool: on an empty disk etcd would exit instead of bootstrapping a cluster; None without etcd),
-    hardening (name of the profile), duplicate_manifests (static pods with several manifests),
-    kubespray (bool: Kubespray installed the kubelet).
-    """
+def probe_kubernetes(runner: Runner) -> Kubernetes:
+    """Return what is known of Kubernetes on this node."""
     del runner  # everything is read from files and sockets; the signature is the probes' own
     manifests = _manifests()
     kubelet_conf = files.read_text(paths.KUBELET_CONF) or ""

@@ -8,9 +8,9 @@ https://kubernetes.io/docs/reference/setup-tools/kubeadm/kubeadm-init-phase/
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING
 
 from .._core import clock, paths
 from .._core.errors import KubeopsError
@@ -18,6 +18,9 @@ from .._core.plan import Plan, Refused, Step
 from .._core.runner import Runner
 from .._kube.api import admin, object_path
 from . import command, config, kubelet_unit, probe, state
+
+if TYPE_CHECKING:
+    from .._core.node_model import Kubernetes
 
 KUBECONFIG = "kubeconfig"
 REGISTER = "register"
@@ -28,12 +31,13 @@ REGISTER_SECONDS = 60.0
 FORBIDDEN = 403
 
 
-def plan(observed: Mapping[str, Any], node_name: str, *, can_sign: bool) -> Plan:
+def plan(observed: Kubernetes, node_name: str, *, can_sign: bool) -> Plan:
     """Return the steps (pure). can_sign: this node has the key of the cluster's CA."""
     markers = observed["markers"]
     if observed["role"] != state.CONTROL_PLANE or observed["state"] != state.COMPLETE or not state.works(markers):
         return Plan()
-    lost = [name for name in ("admin", "kubelet") if not markers[f"{name}_conf"]]
+    kubeconfigs = {"admin": markers["admin_conf"], "kubelet": markers["kubelet_conf"]}
+    lost = [name for name, exists in kubeconfigs.items() if not exists]
     if lost and not can_sign:
         return Plan(refusals=(_cannot_sign(lost),))
     steps = [

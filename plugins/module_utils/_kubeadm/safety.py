@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import json
 import ssl
-from collections.abc import Mapping, Sequence
-from typing import Any
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
 from urllib.parse import urlsplit
 
 from .._core import files, http, paths
@@ -17,11 +17,14 @@ from .._core.plan import Plan
 from .._etcd.model import Member
 from . import own_etcd, plan
 
+if TYPE_CHECKING:
+    from .._core.node_model import Kubernetes, MarkerData
+
 HTTPS_PORT = 443
 TIMEOUT_SECONDS = 2.0
 
 
-def require_no_other_cluster(observed: Mapping[str, Any], planned: Plan, endpoint: str) -> None:
+def require_no_other_cluster(observed: Kubernetes, planned: Plan, endpoint: str) -> None:
     """Raise Refusal when init would create a second cluster, or reset would break one."""
     if endpoint:
         _require_silent(endpoint)
@@ -80,7 +83,7 @@ def _etcd_members() -> Sequence[Member] | None:
         return None
 
 
-def require_alone(markers: Mapping[str, Any], members: Sequence[Member] | None) -> None:
+def require_alone(markers: MarkerData, members: Sequence[Member] | None) -> None:
     """Raise Refusal unless this node's etcd is known to have no other members (pure).
 
     members is None if etcd is not responding, which is expected after an interrupted reset: that reset has checked.

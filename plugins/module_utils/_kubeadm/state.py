@@ -11,11 +11,13 @@ https://kubernetes.io/docs/reference/setup-tools/kubeadm/implementation-details/
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from dataclasses import asdict, dataclass
-from typing import Any
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
 from .._kube import static_pod
+
+if TYPE_CHECKING:
+    from .._core.node_model import MarkerData
 
 ABSENT = "absent"
 PARTIAL = "partial"
@@ -72,9 +74,29 @@ class Markers:
     etcd_works: bool | None = None
     was_member: bool = False
 
-    def as_dict(self) -> dict[str, Any]:
+    def as_dict(self) -> MarkerData:
         """Return plain data for results and facts."""
-        return {**asdict(self), "manifests": list(self.manifests)}
+        return {
+            "manifests": list(self.manifests),
+            "local_etcd": self.local_etcd,
+            "ca": self.ca,
+            "admin_conf": self.admin_conf,
+            "kubelet_conf": self.kubelet_conf,
+            "bootstrap_conf": self.bootstrap_conf,
+            "kubelet_config": self.kubelet_config,
+            "etcd_data": self.etcd_data,
+            "etcd_service": self.etcd_service,
+            "unfinished": self.unfinished,
+            "unfinished_role": self.unfinished_role,
+            "running": self.running,
+            "node_registered": self.node_registered,
+            "cluster_config": self.cluster_config,
+            "control_plane_label": self.control_plane_label,
+            "etcd_member": self.etcd_member,
+            "serves": self.serves,
+            "etcd_works": self.etcd_works,
+            "was_member": self.was_member,
+        }
 
 
 # The fix in every refusal of a partially set up node.
@@ -111,13 +133,13 @@ def classify(markers: Markers) -> NodeState:
     return NodeState(PARTIAL if missing and not works(markers.as_dict()) else COMPLETE, role, missing)
 
 
-def has_stacked_etcd_data(markers: Mapping[str, Any]) -> bool:
+def has_stacked_etcd_data(markers: MarkerData) -> bool:
     """Tell whether there is etcd data that kubeadm's static pod wrote, or that a control plane would start on."""
     on_worker = markers.get("etcd_service") and markers.get("unfinished_role") == WORKER
     return bool(markers.get("etcd_data") and not on_worker)
 
 
-def works(markers: Mapping[str, Any]) -> bool:
+def works(markers: MarkerData) -> bool:
     """Tell whether a control plane's API server or etcd is serving. Such a node is repaired, never reset.
 
     An API server without kubeadm-config belongs to an unfinished init, or to an etcd that started empty.
@@ -127,12 +149,12 @@ def works(markers: Mapping[str, Any]) -> bool:
     return bool(markers.get("serves") or markers.get("etcd_works"))
 
 
-def was_member(markers: Mapping[str, Any]) -> bool:
+def was_member(markers: MarkerData) -> bool:
     """Tell whether a partial node may have belonged to a cluster: only our own first init or join rules it out."""
     return bool(markers.get("was_member") or not markers.get("unfinished"))
 
 
-def goes_on(markers: Mapping[str, Any]) -> bool:
+def goes_on(markers: MarkerData) -> bool:
     """Tell whether the next run resumes automatically: our own init or join stopped before data could be lost.
 
     That is before etcd wrote a byte and, in a join, before the kubelet had an identity to register its Node with.

@@ -6,9 +6,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from typing import TYPE_CHECKING
 
 from ...module_utils._host import nvidia
 from ...module_utils._host.runtime import handlers
+
+if TYPE_CHECKING:
+    from ...module_utils._core.node_model import Nvidia
 
 REPOSITORY = "node_prep_nvidia_repository"
 URL = "https://nvidia.github.io/libnvidia-container"
@@ -22,7 +26,7 @@ def has_nvidia(runtimes: object) -> bool:
         return False
 
 
-def toolkit_source(found: nvidia.Facts, package_source: object) -> str:
+def toolkit_source(found: Nvidia, package_source: object) -> str:
     """Where the node gets its toolkit; empty if the installed one is left as it is.
 
     A toolkit stays with the source that it came from, so that a bundle never overwrites the files of a package.

@@ -25,6 +25,7 @@ from . import observed
 
 if TYPE_CHECKING:
     from ...module_utils._core.live_model import LiveSettings
+    from ...module_utils._core.node_model import NodeFacts
 
 ROLES = Path(__file__).parents[3] / "roles"
 # Not templated here. Ansible templates other hosts' variables on access; templating all of them would be slow, and
@@ -103,7 +104,7 @@ class Host:
         return self.get("inventory_hostname") in ((self.get("groups") or {}).get(WINDOWS) or ())
 
     @property
-    def node(self) -> Mapping[str, Any]:
+    def node(self) -> NodeFacts:
         """The host's facts from this run."""
         return observed.node(self.get("ansible_facts"))
 
@@ -112,7 +113,7 @@ class Host:
         """The live cluster's settings, as preflight has read them; empty if it has not."""
         return observed.live(self.variables)
 
-    def node_of(self, name: str) -> Mapping[str, Any]:
+    def node_of(self, name: str) -> NodeFacts:
         """Another host's facts from this run."""
         return observed.node(observed.raw(self.hostvars, name).get("ansible_facts"))
 

@@ -5,16 +5,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
-from typing import Any
+from collections.abc import Iterable
+from typing import TYPE_CHECKING
 
 from .._rules.migration import Migration, of_records
 from . import observed
 from .host import Host
 
+if TYPE_CHECKING:
+    from ...module_utils._core.node_model import NodeFacts
 
-def unfinished(host: Host, facts: Iterable[Mapping[str, Any]]) -> Migration | None:
+
+def unfinished(host: Host, facts: Iterable[NodeFacts]) -> Migration | None:
     """facts: those of the run's control plane nodes. With --limit, the run may have asked another one."""
     asked = (host.live, host.get(observed.FIRST_PROBE) or {})
-    own = ((one.get("migration") or {}).get("record") for one in facts)
-    return of_records([*own, *(one.get("migration") for one in asked)])
+    records = ((node.get("migration") or {}).get("record") for node in facts)
+    return of_records([*records, *(answer.get("migration") for answer in asked)])

@@ -6,16 +6,17 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
 from .._ansible import variables
 from .runs import this_run
 
 if TYPE_CHECKING:
     from ...module_utils._core.live_model import LiveSettings
+    from ...module_utils._core.node_model import NodeFacts
 
 FACT = "kubeops_node"
-RUN = "run"
+RUN: Final = "run"
 # The role preflight registers these once, for the whole run: the live cluster's settings, and the checked inventory.
 LIVE, INVENTORY = "__preflight_live", "__preflight_inventory"
 # What the first play has read on a control plane node, if the playbook changes the cluster.
@@ -30,7 +31,7 @@ TEST_PODS = "__diagnose_cluster_pods"
 NETWORK_OBJECTS = "__diagnose_cluster_network"
 
 
-def stamped(facts: Mapping[str, Any]) -> dict[str, Any]:
+def stamped(facts: NodeFacts) -> NodeFacts:
     """The node's facts, marked with the run that gathered them."""
     return {**facts, RUN: this_run()}
 
@@ -42,11 +43,11 @@ def raw(hostvars: Mapping[str, Any], host: str) -> Mapping[str, Any]:
 
 def live(task_vars: Mapping[str, Any]) -> LiveSettings:
     """The result of the module live_settings; empty if the run has not read them."""
-    found: LiveSettings = task_vars.get(LIVE) or {}
-    return found
+    found: LiveSettings | None = task_vars.get(LIVE)
+    return found or {}
 
 
-def node(facts: Mapping[str, Any] | None) -> Mapping[str, Any]:
+def node(facts: Mapping[str, Any] | None) -> NodeFacts:
     """Return kubeops_node from a host's ansible_facts if this run gathered it, or else an empty mapping."""
-    found = (facts or {}).get(FACT) or {}
-    return found if found.get(RUN) == this_run() else {}
+    found: NodeFacts | None = (facts or {}).get(FACT)
+    return found if found and found.get(RUN) == this_run() else {}

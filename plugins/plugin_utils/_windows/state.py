@@ -7,12 +7,15 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from contextlib import suppress
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ...module_utils._host.bundle import windows_network as network
 from ...module_utils._kubeadm import ca_hash
 from . import containerd, kubelet, layout
 from .model import RULES
+
+if TYPE_CHECKING:
+    from ...module_utils._core.node_model import Kubernetes
 
 Facts = Mapping[str, Any]
 ABSENT, PARTIAL, COMPLETE = "absent", "partial", "complete"
@@ -67,7 +70,7 @@ def facts_options(registries: Mapping[str, Any], upgrade_to: str = "") -> dict[s
     }
 
 
-def kubernetes(facts: Facts) -> dict[str, Any]:
+def kubernetes(facts: Facts) -> Kubernetes:
     """The state of Kubernetes on the node, with the same keys as in the facts of a Linux node."""
     node = str((facts.get("kubelet") or {}).get("node") or "")
     left = [path for path in LEFT_BEHIND if facts["files"].get(path)] or ([layout.KUBELET_CLIENT] if node else [])

@@ -8,83 +8,13 @@ A part that could not be read is missing or empty, so most of these types have n
 
 from __future__ import annotations
 
-from typing import Any, TypedDict
+from typing import TYPE_CHECKING, Any, TypedDict
 
 from .live.model import Live, Workload
 from .model import LargeFile, NodeNetwork, NodeObject, Peer, SystemPod
 
-
-class Markers(TypedDict, total=False):
-    """What kubeadm has left on the node: Markers in _kubeadm/state.py."""
-
-    manifests: list[str]
-    local_etcd: bool
-    ca: bool
-    admin_conf: bool
-    kubelet_conf: bool
-    bootstrap_conf: bool
-    etcd_data: bool
-    etcd_service: bool
-    unfinished: str
-    node_registered: bool | None
-
-
-class Kubernetes(TypedDict, total=False):
-    """The result of probe_kubernetes."""
-
-    state: str
-    role: str
-    evidence: list[str]
-    node_name: str
-    cluster_ca: str
-    markers: Markers
-    api_ready: bool | None
-    kubelet_healthy: bool | None
-    components: dict[str, dict[str, str]]
-    made_with: dict[str, str]
-    kubespray: bool
-
-
-class Runtime(TypedDict, total=False):
-    """live: whether its socket accepts connections."""
-
-    name: str | None
-    socket: str | None
-    live: bool
-
-
-class Service(TypedDict, total=False):
-    """A systemd unit."""
-
-    loaded: bool
-    active: bool
-    enabled: bool
-
-
-class Time(TypedDict, total=False):
-    """service: the one that sets the clock."""
-
-    service: str | None
-
-
-class Migration(TypedDict):
-    """record: its text. pending: the kinds of change that this node has not finished."""
-
-    record: str
-    pending: list[str]
-
-
-class Facts(TypedDict, total=False):
-    """Sections of node_facts. notes: why a section is missing."""
-
-    kubernetes: Kubernetes
-    runtime: Runtime
-    services: dict[str, Service]
-    disk: dict[str, dict[str, int]]
-    sysctls: dict[str, str]
-    time: Time
-    migration: Migration
-    notes: dict[str, str]
+if TYPE_CHECKING:
+    from ..._core.node_model import NodeFacts
 
 
 class LogLine(TypedDict):
@@ -295,7 +225,7 @@ class Cluster(TypedDict, total=False):
 class Observed(TypedDict, total=False):
     """The evidence of one host. notes: why a part is missing. logs: by systemd unit."""
 
-    facts: Facts
+    facts: NodeFacts
     logs: dict[str, list[LogLine]]
     containers: dict[str, Container]
     certificates: list[Certificate]

@@ -10,12 +10,16 @@ import re
 import shutil
 from collections.abc import Sequence
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from ..._core import files
 from .. import nvidia
 from ..files.model import MARKER
 from .handlers import KINDS
 from .model import DROP_INS
+
+if TYPE_CHECKING:
+    from ..._core.node_model import Runtime
 
 # The file of each runtime that files.py always writes, with the marker in its first line.
 WRITTEN = {
@@ -72,7 +76,7 @@ def programs(runtime: str, paths: Sequence[str] = ()) -> dict[str, str]:
     return {name: found for name in sorted(names) if (found := shutil.which(name, path=search))}
 
 
-def base_spec() -> dict[str, str]:
+def base_spec() -> Runtime:
     """The fact base_spec, if containerd starts containers from Kubespray's specification."""
     found = _BASE_SPEC.search(files.read_text(WRITTEN["containerd"]) or "")
     return {"base_spec": found[1]} if found and Path(found[1]).exists() else {}

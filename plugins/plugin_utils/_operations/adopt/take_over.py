@@ -81,7 +81,7 @@ def _variants(host: Host) -> Iterator[tuple[Any, str, str]]:
     few = len(host.group(CONTROL_PLANE)) < quorum.SPARE
     yield few, "it has fewer than three control plane nodes, so the API would be down", "add them with Kubespray first"
     yield not local_balancers.in_use(host), "kubeops_load_balancer is not local, as it is for nginx-proxy", keep
-    others = [name for name in _nodes(host) if host.node_of(name)["runtime"]["name"] != "containerd"]
+    others = [name for name in _nodes(host) if (host.node_of(name)["runtime"] or {}).get("name") != "containerd"]
     yield others, f"the container runtime of {some(others)} is not containerd", keep
     events = "etcd-servers-overrides" in (host.get("kubeops_api_server_extra_args") or {})
     yield events, "it has a separate etcd for Events", keep

@@ -100,7 +100,7 @@ def missing(host: Host) -> bool:
 def lacks_cri_dockerd(host: Host) -> bool:
     """Whether a new node has Docker Engine, but not the adapter that the kubelet needs for it."""
     new = host["kubeops_container_runtime"] == "docker" and not host.member
-    return new and bool(program(host)) and "cri-dockerd" not in host.node["binaries"]
+    return new and bool(program(host)) and "cri-dockerd" not in (host.node["binaries"] or ())
 
 
 def replaces(host: Host) -> bool:

@@ -10,7 +10,7 @@ import json
 from collections.abc import Mapping, Sequence
 from itertools import takewhile
 from pathlib import Path, PurePosixPath
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ....module_utils._core import paths
 from ....module_utils._core.errors import KubeopsError
@@ -33,6 +33,9 @@ from .audit_policies import audit_policies
 from .choose_init_host import choose_init_host
 from .patch_files import addon_marks, patch_files
 from .pod_security_admission import pod_security_admission
+
+if TYPE_CHECKING:
+    from ....module_utils._core.node_model import Kubernetes
 
 ENCRYPTED = "kubeops_encryption_at_rest"
 # Files of the client of an external etcd, by option, with their modes.
@@ -340,8 +343,8 @@ def revival(host: Host) -> dict[str, Any]:
     that this run has seen. Beside others, it is repaired first, and may come back by that.
     """
     facts = {name: host.node_of(name) for name in host.group("control_plane")}
-    own = host.node["kubernetes"]
-    down = own["state"] == "complete" and own["api_ready"] is False
+    kubernetes = host.node["kubernetes"]
+    down = kubernetes["state"] == "complete" and kubernetes["api_ready"] is False
     resume = host["kubeops_on_partial"] == "resume"
     return {
         "due": down and [name for name, node in facts.items() if node] == [host.name],
@@ -349,7 +352,7 @@ def revival(host: Host) -> dict[str, Any]:
     }
 
 
-def _is_damaged(seen: Mapping[str, Any], resume: bool) -> bool:
+def _is_damaged(seen: Kubernetes, resume: bool) -> bool:
     if seen.get("state") == "partial":
         return resume and established(seen)
     return seen.get("state") == "complete" and bool(seen["evidence"] or not seen["api_ready"])

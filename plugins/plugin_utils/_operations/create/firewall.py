@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from ipaddress import ip_interface
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ....module_utils._etcd import access
 from ....module_utils._network.cni import vxlan
@@ -26,6 +26,9 @@ from ..._rules.preflight.targets import KUBELET, POD_NETWORK
 from ..._run import observed
 from ..._run.host import WINDOWS, Host, unique
 from ..._run.step import RoleStep, Steps
+
+if TYPE_CHECKING:
+    from ....module_utils._core.node_model import Address
 
 NODES = ("control_plane", "workers")
 GROUPS = (*NODES, WINDOWS, "etcd", "load_balancers")
@@ -62,7 +65,7 @@ def sources(host: Host) -> list[str]:
     return unique(listed or [], host_networks(address for one in hosts for address in one["addresses"]))
 
 
-def private_subnets(attached: Iterable[dict[str, Any]]) -> list[str]:
+def private_subnets(attached: Iterable[Address]) -> list[str]:
     """A new host admits these, so that further nodes can join without a change here."""
     networks = [ip_interface(f"{entry['address']}/{entry['prefix']}").network for entry in attached]
     return unique([str(network) for network in networks if network.is_private])

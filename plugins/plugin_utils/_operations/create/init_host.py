@@ -7,11 +7,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import TYPE_CHECKING
 
 from ....module_utils._kubeadm import state
 
-Observed = Mapping[str, Any]
+if TYPE_CHECKING:
+    from ....module_utils._core.node_model import Kubernetes
 
 
 @dataclass(frozen=True)
@@ -29,7 +30,7 @@ class Choice:
     refusal: str = ""
 
 
-def choose(order: Sequence[str], observed: Mapping[str, Observed]) -> Choice:
+def choose(order: Sequence[str], observed: Mapping[str, Kubernetes]) -> Choice:
     """Choose among the control plane nodes.
 
     order is the group in inventory order; observed holds ``kubeops_node.kubernetes`` of the reachable hosts. A cluster
@@ -46,7 +47,7 @@ def choose(order: Sequence[str], observed: Mapping[str, Observed]) -> Choice:
     return Choice() if unobserved else Choice(init_host=order[0] if order else "")
 
 
-def _choose_partial(partial: Sequence[str], seen: Mapping[str, Observed], unobserved: Sequence[str]) -> Choice:
+def _choose_partial(partial: Sequence[str], seen: Mapping[str, Kubernetes], unobserved: Sequence[str]) -> Choice:
     """Resume an interrupted init. Otherwise, a cluster may exist on a host that was not checked.
 
     An interrupted join proves that a cluster exists. Any other partial node may be a broken member of it.
@@ -64,11 +65,11 @@ def _choose_partial(partial: Sequence[str], seen: Mapping[str, Observed], unobse
     return Choice() if joined or unobserved else Choice(init_host=partial[0])
 
 
-def _is_control_plane(kubernetes: Observed, wanted: str) -> bool:
+def _is_control_plane(kubernetes: Kubernetes, wanted: str) -> bool:
     return bool(kubernetes["state"] == wanted and kubernetes["role"] == state.CONTROL_PLANE)
 
 
-def _different_clusters(complete: Sequence[str], seen: Mapping[str, Observed]) -> str:
+def _different_clusters(complete: Sequence[str], seen: Mapping[str, Kubernetes]) -> str:
     authorities = {host: seen[host].get("cluster_ca", "") for host in complete}
     if len(set(authorities.values()) - {""}) < 2:
         return ""
@@ -79,7 +80,7 @@ def _different_clusters(complete: Sequence[str], seen: Mapping[str, Observed]) -
     )
 
 
-def _none_healthy(complete: Sequence[str], seen: Mapping[str, Observed]) -> str:
+def _none_healthy(complete: Sequence[str], seen: Mapping[str, Kubernetes]) -> str:
     if any(seen[host]["api_ready"] for host in complete):
         return ""
     listed = ", ".join(f"{host} (kubelet healthy: {seen[host]['kubelet_healthy']})" for host in complete)

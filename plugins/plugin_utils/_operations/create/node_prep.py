@@ -79,7 +79,8 @@ def packages(host: Host) -> dict[str, Any] | None:
 def _needs_iptables(host: Host) -> bool:
     """The CNI plugins call it, but the kubelet's package only recommends it (kubernetes/release, kubelet.spec)."""
     joins = not host.member and host.setting("kubeops_package_source") == "repository"
-    return joins and host.node.get("binaries") is not None and "iptables" not in host.node["binaries"]
+    binaries = host.node.get("binaries")
+    return joins and binaries is not None and "iptables" not in binaries
 
 
 def _needs_conntrack(host: Host) -> bool:

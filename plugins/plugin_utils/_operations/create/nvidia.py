@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Any, cast
+from typing import TYPE_CHECKING, Any
 
 from ....module_utils._core.errors import KubeopsError
 from ....module_utils._host import nvidia
@@ -22,6 +22,9 @@ from ..._run.step import RoleStep, Steps, cluster_step, cluster_step_on_demand
 from . import bundle_files, cluster, new_nodes
 from .repositories import access, keyring
 
+if TYPE_CHECKING:
+    from ....module_utils._core.node_model import Nvidia
+
 PACKAGE = "nvidia-container-toolkit"
 UNITS = (nvidia.CDI_SERVICE, "kubeops-nvidia-cdi-refresh.service", nvidia.CDI_WATCH)
 OURS = f"{nvidia_plugin.NAMESPACE}/{nvidia_plugin.NAME}"
@@ -29,13 +32,13 @@ OURS = f"{nvidia_plugin.NAMESPACE}/{nvidia_plugin.NAME}"
 PLUGIN_SECONDS = 300
 
 
-def _facts(host: Host, name: str = "") -> nvidia.Facts | None:
+def _facts(host: Host, name: str = "") -> Nvidia | None:
     """Of this host or another; None unless it has the runtime nvidia, and the GPU Operator does not manage it."""
-    own = name in ("", host.get("inventory_hostname"))
-    if not gpu_nodes.has_nvidia(host.get(NODE_RUNTIMES) if own else host.hostvars[name].get(NODE_RUNTIMES)):
+    is_this_host = name in ("", host.get("inventory_hostname"))
+    if not gpu_nodes.has_nvidia(host.get(NODE_RUNTIMES) if is_this_host else host.hostvars[name].get(NODE_RUNTIMES)):
         return None
-    found = (host.node if own else host.node_of(name)).get("nvidia")
-    return cast(nvidia.Facts, found) if found and not found["operator"] else None
+    found = (host.node if is_this_host else host.node_of(name)).get("nvidia")
+    return found if found and not found["operator"] else None
 
 
 def _source(host: Host) -> str:

@@ -9,7 +9,7 @@ Turning one on restarts components, so check_cluster names the missing ones, and
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
+from typing import TYPE_CHECKING, Any, Literal
 
 from ....module_utils._core import paths
 from ....module_utils._core.mappings import merge
@@ -18,6 +18,9 @@ from ....module_utils._kubeadm.state import COMPLETE
 from ..._inventory.schema import NODE_KUBELET
 from ..._run.host import Host
 
+if TYPE_CHECKING:
+    from ....module_utils._core.node_model import NodeFacts
+
 
 def is_new_cluster(host: Host) -> bool:
     """Whether this run creates the cluster."""
@@ -25,14 +28,14 @@ def is_new_cluster(host: Host) -> bool:
     return bool(names) and "as_stored" not in host.live and all(_is_new(host.node_of(name)) for name in names)
 
 
-def _is_new(node: Mapping[str, Any]) -> bool:
+def _is_new(node: NodeFacts) -> bool:
     """Also if kubeadm init was interrupted early. A host that was not checked may belong to a cluster."""
     found = node.get("kubernetes") or {"state": COMPLETE}
     markers = found.get("markers") or {}
     return found["state"] != COMPLETE and not markers.get("kubelet_config") and not markers.get("etcd_data")
 
 
-def of_kubelets(host: Host, name: str) -> Any:
+def of_kubelets(host: Host, name: Literal["graceful_shutdown", "pod_limits", "serving_certificates"]) -> Any:
     """Which of the defaults called `name` the kubelets have.
 
     From the cluster's configuration, or from the control plane nodes' files if that is lost or the API is down.

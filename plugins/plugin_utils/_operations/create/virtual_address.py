@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.finding import some
@@ -16,6 +16,9 @@ from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
 from ..._run.step import Steps, on_demand
 from . import load_balancer, new_nodes
+
+if TYPE_CHECKING:
+    from ....module_utils._core.node_model import NodeFacts
 
 # keepalived needs two successful health checks, and then three missed advertisements, before it takes the address.
 STARTUP_SECONDS = 20.0
@@ -31,7 +34,7 @@ def vip(host: Host) -> str:
     return str(host["kubeops_vip"] or "") if host["kubeops_load_balancer"] == "haproxy" else ""
 
 
-def _balancers(host: Host) -> dict[str, Mapping[str, Any]]:
+def _balancers(host: Host) -> dict[str, NodeFacts]:
     return {name: host.node_of(name) for name in load_balancer.hosts(host)}
 
 

@@ -109,7 +109,7 @@ def node(host: Host, *, clusters: PerHost, started: PerHost = NO_RESULTS) -> dic
     members = [node["name"] for node in cluster_health["versions"]["nodes"]] if "versions" in cluster_health else []
     paths = diagnosis.path_options(host, cluster_health.get("targets"), members)
     return {
-        "facts": {name: host.node[name] for name in SECTIONS if name in host.node},
+        "facts": {name: host.node.get(name) for name in SECTIONS if name in host.node},
         "disks": [str(host["etcd_data_dir"])] if external and host.get("etcd_data_dir") else [],
         "etcd_metrics": f"http://127.0.0.1:{host.get('etcd_metrics_port', 2381)}" if external else "",
         "certificates": {

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping
-from typing import Any, TypedDict, cast
+from typing import TYPE_CHECKING, Any, TypedDict, cast
 
 from ....module_utils._core import clock
 from ....module_utils._core.finding import some
@@ -29,6 +29,9 @@ from ..._run.vault import Vault
 from ..create.cluster import node_name, test_paths
 from ..etcd import etcd
 from . import pod_test
+
+if TYPE_CHECKING:
+    from ....module_utils._core.node_model import Kubernetes
 
 OWN_PREFIX = "diagnose_cluster_"
 INLINE_VARIABLES = "Add this run's -e options to these commands. They are not repeated, because they can be secret."
@@ -174,7 +177,7 @@ def _observed(answer: Result) -> parts.Observed:
     return found
 
 
-def _kubernetes(answer: Result) -> parts.Kubernetes:
+def _kubernetes(answer: Result) -> Kubernetes:
     return (_observed(answer).get("facts") or {}).get("kubernetes") or {}
 
 

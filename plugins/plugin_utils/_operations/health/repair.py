@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections import ChainMap
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ....module_utils._core import clock
 from ....module_utils._core.errors import Refusal
@@ -34,6 +34,9 @@ from ..create import (
     node_prep,
 )
 from . import diagnosis
+
+if TYPE_CHECKING:
+    from ....module_utils._core.node_model import NodeFacts
 
 POD_NETWORK = f"{COLLECTION}pod_network"
 _CREATION: Steps = {
@@ -86,7 +89,7 @@ def settings(host: Host) -> dict[str, Any]:
     return {**control_plane.documents(host), **worker}
 
 
-def with_facts(host: Host, facts: Mapping[str, Any]) -> Host:
+def with_facts(host: Host, facts: NodeFacts) -> Host:
     """The host as if node_facts had returned these facts."""
     variables: Any = host.variables  # ChainMap wants mutable mappings, but only reads them here
     return replace(host, variables=ChainMap({"ansible_facts": {observed.FACT: observed.stamped(facts)}}, variables))

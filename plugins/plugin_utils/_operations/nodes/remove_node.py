@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 from dataclasses import asdict, replace
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._etcd.model import Member
@@ -22,6 +22,9 @@ from ..._run.inputs import PerHost, Result
 from ..._run.maintenance import Disruption, Maintenance
 from ..._run.step import Steps, procedure
 from ..etcd.etcd import listed
+
+if TYPE_CHECKING:
+    from ....module_utils._core.node_model import NodeFacts
 
 CONTROL_PLANE = "control_plane"
 
@@ -106,7 +109,7 @@ def doubts(host: Host, *, queried: Result) -> dict[str, Any]:
     return {"names": [name for name in unseen if name in ready]}
 
 
-def _kubelet_works(facts: Mapping[str, Any]) -> bool:
+def _kubelet_works(facts: NodeFacts) -> bool:
     return bool((facts.get("kubernetes") or {}).get("kubelet_healthy"))
 
 
@@ -137,7 +140,7 @@ def cluster(host: Host, queried: Result, kubelets: Result) -> removal.Cluster:
     )
 
 
-def _authority(node: Mapping[str, Any]) -> str:
+def _authority(node: NodeFacts) -> str:
     return str((node.get("kubernetes") or {}).get("cluster_ca") or "")
 
 

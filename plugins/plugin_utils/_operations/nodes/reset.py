@@ -11,7 +11,7 @@ import re
 from collections.abc import Mapping
 from datetime import timedelta
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ansible.module_utils.parsing.convert_bool import boolean
 
@@ -27,6 +27,9 @@ from ..._run.inputs import PerHost, Result
 from ..._run.output_path import lost, output_path
 from ..._run.step import SHOWN
 from ..etcd import backup_key, etcd
+
+if TYPE_CHECKING:
+    from ....module_utils._core.node_model import MarkerData
 
 LAST_SNAPSHOTS = "~/kubeops-last-snapshots"
 # The snapshot of an interrupted run stays valid this long, because etcd may have lost quorum since.
@@ -87,7 +90,7 @@ def refuse_node(host: Host, *, cluster: Result, etcd_status: Result) -> None:
         )
 
 
-def _membership(markers: Mapping[str, Any], text: str, listed: bool) -> str:
+def _membership(markers: MarkerData, text: str, listed: bool) -> str:
     seen = {
         f"it is in {text}": listed,
         "its Node object exists in the cluster that its kubelet connects to": bool(markers["node_registered"])

@@ -7,10 +7,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ..._run.host import Host
 from ..._windows import state
+
+if TYPE_CHECKING:
+    from ....module_utils._core.node_model import NodeFacts
 
 
 def question(host: Host) -> dict[str, Any]:
@@ -24,7 +27,7 @@ def as_facts(answer: Mapping[str, Any]) -> dict[str, Any]:
     if "windows" not in answer:
         return dict(answer)
     facts = answer["windows"]
-    node = {
+    node: NodeFacts = {
         "hostname": facts["hostname"].lower(),
         "windows": facts,
         "kubernetes": state.kubernetes(facts),

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import islice
-from typing import Any, TypedDict
+from typing import TYPE_CHECKING, Any, TypedDict
 
 from ....module_utils._core.finding import some
 from ....module_utils._core.ip import bracket
@@ -24,6 +24,9 @@ from ....module_utils._kubeadm import logs
 from ..commands import Commands
 from ..migration import Migration
 from .remedy import Access, Fix
+
+if TYPE_CHECKING:
+    from ....module_utils._core.node_model import Kubernetes, NodeFacts, Service
 
 CERTAIN, LIKELY, POSSIBLE = "certain", "likely", "possible"
 CERTAINTY = (CERTAIN, LIKELY, POSSIBLE)
@@ -102,7 +105,7 @@ class Node:
     address: str = ""
 
     @property
-    def facts(self) -> parts.Facts:
+    def facts(self) -> NodeFacts:
         """Facts in the format of node_facts."""
         return self.observed.get("facts") or {}
 
@@ -142,7 +145,7 @@ class Node:
         return self.observed.get("containers") or {}
 
     @property
-    def kubernetes(self) -> parts.Kubernetes:
+    def kubernetes(self) -> Kubernetes:
         """The node's kubeadm state."""
         return self.facts.get("kubernetes") or {}
 
@@ -189,7 +192,7 @@ class Node:
         """Whether its own API server is ready and can read from etcd."""
         return bool(self.kubernetes.get("api_ready") and self.cluster.get("ready", True))
 
-    def service(self, name: str) -> parts.Service:
+    def service(self, name: str) -> Service:
         """Whether a systemd unit is active and enabled; empty if unknown."""
         return (self.facts.get("services") or {}).get(name) or {}
 

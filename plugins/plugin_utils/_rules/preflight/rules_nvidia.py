@@ -6,13 +6,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import Any, cast
+from typing import TYPE_CHECKING, Any
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding
 from ....module_utils._host import nvidia
 from ..._inventory import gpu_nodes
 from ..._inventory.schema import NODE_RUNTIMES
 from .model import Facts, Observed, Thresholds, section
+
+if TYPE_CHECKING:
+    from ....module_utils._core.node_model import Nvidia
 
 GUIDE = "https://docs.nvidia.com/datacenter/tesla/driver-installation-guide/"
 CUDA = "https://developer.download.nvidia.com/compute/cuda/repos"
@@ -40,10 +43,10 @@ def _listed(observed: Observed, host: str) -> bool:
     return gpu_nodes.has_nvidia(observed.inventory.value(NODE_RUNTIMES, host))
 
 
-def _nodes(observed: Observed) -> Iterator[tuple[str, Facts, nvidia.Facts]]:
+def _nodes(observed: Observed) -> Iterator[tuple[str, Facts, Nvidia]]:
     for host, facts in observed.nodes():
         if _listed(observed, host) and section(facts, "nvidia"):
-            yield host, facts, cast(nvidia.Facts, facts["nvidia"])
+            yield host, facts, facts["nvidia"]
 
 
 def installation(system: Mapping[str, Any], arch: str) -> str:
@@ -57,7 +60,7 @@ def installation(system: Mapping[str, Any], arch: str) -> str:
     return f"enable EPEL, and run: dnf config-manager --add-repo {repository} && {headers} && {install}"
 
 
-def _fix(facts: Facts, found: nvidia.Facts) -> str:
+def _fix(facts: Facts, found: Nvidia) -> str:
     install = f"{installation(section(facts, 'os'), str(facts.get('arch')))} . Then reboot the node"
     if not found["library"] or not found["smi"]:
         return install

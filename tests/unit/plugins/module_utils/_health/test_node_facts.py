@@ -11,6 +11,7 @@ from pathlib import Path
 
 import cryptography
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.node_model import NodeFacts
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Runner
 from ansible_collections.kubeops.cluster.plugins.module_utils._health import node_facts
 
@@ -18,6 +19,8 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._health import nod
 def test_every_section_is_there(runner: Runner) -> None:
     facts = node_facts.probe_node(runner)
     assert set(facts) == {"schema", "notes", *node_facts.SECTIONS}
+    # mypy cannot follow the table of sections. The controller adds the other three keys.
+    assert set(NodeFacts.__annotations__) == {*facts, "run", "windows", "runas"}
     assert facts["kernel"] == os.uname().release
     assert facts["memory_mib"] > 100
     assert facts["cgroup"]["version"] in (1, 2)

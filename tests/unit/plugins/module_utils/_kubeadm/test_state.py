@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from dataclasses import asdict, replace
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import state
@@ -131,3 +131,8 @@ def test_partial_always_has_evidence() -> None:
 
 def test_running_is_said() -> None:
     assert "running" in classify(Markers(unfinished="join", unfinished_role="worker", running=True)).evidence[0]
+
+
+@pytest.mark.parametrize("name", sorted(asdict(Markers()).keys() - {"manifests"}))
+def test_every_marker_reaches_the_facts(name: str) -> None:
+    assert replace(Markers(), **{name: "seen"}).as_dict()[name] == "seen"
