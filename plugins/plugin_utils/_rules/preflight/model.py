@@ -7,9 +7,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ..._inventory.model import Inventory, Surroundings
+
+if TYPE_CHECKING:
+    from ....module_utils._core.live_model import NodeSubnets
+    from ....module_utils._core.node_model import Kubernetes, NodeFacts
 
 Facts = Mapping[str, Any]
 ETCD = "etcd"
@@ -41,7 +45,6 @@ class Observed:
     left_out: hosts of the inventory that --limit excludes.
     cluster_answers: a control plane has responded, which may be an excluded one.
     live_runtime: that control plane's container runtime, as its kubelet reports it.
-    live_nodes: name, addresses and pod_cidrs of each Node in the cluster.
     live_networks: the pod networks that the cluster has.
     live_service_subnets: its additional Service subnets; None if they were not read.
     in_service: that control plane node is Ready, and the cluster has DNS.
@@ -54,13 +57,13 @@ class Observed:
 
     inventory: Inventory
     around: Surroundings
-    facts: Mapping[str, Facts]
+    facts: Mapping[str, NodeFacts]
     reachability: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     unreachable: tuple[str, ...] = ()
     left_out: tuple[str, ...] = ()
     cluster_answers: bool = False
     live_runtime: str = ""
-    live_nodes: Sequence[Facts] = ()
+    live_nodes: Sequence[NodeSubnets] = ()
     proxy_server: str = ""
     taking_over: bool = False
     migrating: bool = False
@@ -70,7 +73,7 @@ class Observed:
     live_service_subnets: Sequence[str] | None = None
     in_service: bool = False
 
-    def nodes(self) -> Iterator[tuple[str, Facts]]:
+    def nodes(self) -> Iterator[tuple[str, NodeFacts]]:
         """Observed hosts that are, or become, Linux nodes."""
         for host in (*self.inventory.control_planes, *self.inventory.group("workers")):
             if host in self.facts:
@@ -82,7 +85,7 @@ class Observed:
             if "windows" in self.facts.get(host, {}):
                 yield host, self.facts[host]["windows"]
 
-    def machines(self) -> Iterator[tuple[str, Facts]]:
+    def machines(self) -> Iterator[tuple[str, NodeFacts]]:
         """Nodes, the hosts of an external etcd, and dedicated load balancers."""
         nodes = [host for host, _facts in self.nodes()]
         balancers = filter(self.inventory.balances, self.inventory.group("load_balancers"))
@@ -106,9 +109,9 @@ class Observed:
             host in self.inventory.group(ETCD) and any(entry["process"] == ETCD for entry in listening)
         )
 
-    def kubernetes(self, host: str) -> Mapping[str, Any]:
+    def kubernetes(self, host: str) -> Kubernetes:
         """The Kubernetes section of the host's facts."""
-        return section(self.facts.get(host, {}), "kubernetes")
+        return self.facts.get(host, {}).get("kubernetes") or {}
 
     def state(self, host: str) -> str:
         """absent, partial or complete; absent where it could not be read."""
@@ -130,6 +133,6 @@ class Observed:
 
 
 def section(facts: Facts, name: str) -> Mapping[str, Any]:
-    """A section of the facts; empty where it could not be read."""
+    """A nested mapping; empty if it is missing, or is something else."""
     value = facts.get(name)
     return value if isinstance(value, Mapping) else {}

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding, some
 from ....module_utils._version import kubeadm
@@ -15,7 +15,10 @@ from ..._inventory.suggestions import write
 from .. import runtime_upstream
 from ..inventory import rules_version
 from . import targets
-from .model import Facts, Observed, Thresholds, section
+from .model import Observed, Thresholds
+
+if TYPE_CHECKING:
+    from ....module_utils._core.node_model import NodeFacts
 
 CUT_OFF = ("filtered", "unreachable")
 
@@ -63,27 +66,27 @@ def identities(observed: Observed, __: Thresholds) -> Iterator[Finding]:
                 yield Finding(rule, ERROR, message, fix, hosts=tuple(hosts))
 
 
-def _hostname(observed: Observed, host: str, facts: Facts) -> str:
+def _hostname(observed: Observed, host: str, facts: NodeFacts) -> str:
     return str(facts.get("hostname") or "")
 
 
-def _machine_id(observed: Observed, host: str, facts: Facts) -> str:
+def _machine_id(observed: Observed, host: str, facts: NodeFacts) -> str:
     return str(facts.get("machine_id") or "")
 
 
-def _product_uuid(observed: Observed, host: str, facts: Facts) -> str:
+def _product_uuid(observed: Observed, host: str, facts: NodeFacts) -> str:
     """System containers share their machine's."""
     return "" if facts.get("container") else str(facts.get("product_uuid") or "")
 
 
-def _mac(observed: Observed, host: str, facts: Facts) -> str:
+def _mac(observed: Observed, host: str, facts: NodeFacts) -> str:
     """Of the interface that carries the node's address."""
-    own = observed.inventory.node_ips(host)
+    node_ips = observed.inventory.node_ips(host)
     entries = facts.get("addresses") or ()
-    return next((str(entry["mac"]) for entry in entries if entry["address"] in own), "")
+    return next((str(entry["mac"]) for entry in entries if entry["address"] in node_ips), "")
 
 
-Reader = Callable[[Observed, str, Facts], str]
+Reader = Callable[[Observed, str, "NodeFacts"], str]
 IDENTITIES: tuple[tuple[str, str, Reader, str], ...] = (
     ("nodes.hostname", "host name", _hostname, "give each host a unique name with hostnamectl set-hostname"),
     (
@@ -100,7 +103,7 @@ IDENTITIES: tuple[tuple[str, str, Reader, str], ...] = (
 def time_offsets(observed: Observed, limits: Thresholds) -> Iterator[Finding]:
     """Each node's offset to the controller is an interval. Only skew that latency cannot explain counts."""
     hosts = [*(host for host, _facts in observed.machines()), *(host for host, _seen in observed.windows())]
-    known = {host: offset for host in hosts if (offset := section(observed.facts[host], "time").get("offset"))}
+    known = {host: offset for host in hosts if (offset := (observed.facts[host].get("time") or {}).get("offset"))}
     for host, seconds in wrong_clocks(known, limits.time_offset).items():
         yield Finding(
             "nodes.time_offset",
@@ -213,7 +216,7 @@ def _without_crictl(observed: Observed) -> tuple[str, ...]:
         host
         for host, facts in observed.nodes()
         if observed.state(host) != "complete"
-        and "crictl" not in section(facts, "binaries")
+        and "crictl" not in (facts.get("binaries") or {})
         and observed.inventory.value("kubeops_package_source", host) not in sources
     )
 
@@ -321,14 +324,14 @@ def _source_level(observed: Observed, host: str, purpose: str) -> str:
     """
     if purpose == targets.RUNTIME_PACKAGES:
         facts, name = observed.facts.get(host, {}), observed.inventory.value("kubeops_container_runtime", host)
-        if section(facts, "runtime").get("name") == name:
+        if (facts.get("runtime") or {}).get("name") == name:
             return ""
         if name != "containerd":
             return WARNING
-        if not runtime_upstream.containerd(section(facts, "os")):
+        if not runtime_upstream.containerd(facts.get("os") or {}):
             return ""
     if purpose == targets.NVIDIA_TOOLKIT:
-        found = section(observed.facts.get(host, {}), "nvidia")
+        found = observed.facts.get(host, {}).get("nvidia") or {}
         return "" if found.get("toolkit") or found.get("operator") else WARNING
     optional = purpose in (targets.POD_NETWORK_IMAGES, targets.NVIDIA_PLUGIN) or (purpose and observed.cluster_exists)
     return WARNING if optional else ERROR
@@ -337,7 +340,7 @@ def _source_level(observed: Observed, host: str, purpose: str) -> str:
 def unread(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """Facts that could not be gathered."""
     for host, facts in observed.machines():
-        for name, reason in section(facts, "notes").items():
+        for name, reason in (facts.get("notes") or {}).items():
             yield Finding(
                 "nodes.unread",
                 WARNING,

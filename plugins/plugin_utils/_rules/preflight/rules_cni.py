@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
+from typing import TYPE_CHECKING
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding, some
 from ....module_utils._core.ip import as_address
@@ -16,8 +17,12 @@ from ....module_utils._operations.migration.network_model import SUPPORTED
 from ....module_utils._version.version import numbers
 from ..._inventory.model import networks_or_none
 from ..._inventory.schema import BY_NAME, EXTRA_SERVICE_SUBNETS
-from .model import Facts, Observed, Thresholds, section
+from .model import Observed, Thresholds, section
 from .targets import calico_uses_bgp
+
+if TYPE_CHECKING:
+    from ....module_utils._core.live_model import NodeSubnets
+    from ....module_utils._core.node_model import Address, NodeFacts
 
 BGP_PORT = 179
 # https://github.com/cilium/cilium/issues/48016: by minor version, the last patch that is known to exit on this kernel.
@@ -94,7 +99,7 @@ def service_subnets(observed: Observed, __: Thresholds) -> Iterator[Finding]:
         )
 
 
-def cilium_exits(version: str, facts: Facts) -> bool:
+def cilium_exits(version: str, facts: NodeFacts) -> bool:
     """Whether this version's agent is known to exit at its start on the node."""
     found = numbers(version.removeprefix("v"))
     broken = found[:2] in CILIUM_BROKEN and found <= CILIUM_BROKEN[found[:2]]
@@ -156,7 +161,7 @@ def flannel_addresses(observed: Observed, __: Thresholds) -> Iterator[Finding]:
             yield Finding("network.flannel_address", level, problem, fix, (host,), "kubeops_node_ip", ",".join(given))
 
 
-def _address_problem(given: Iterable[str], entries: Iterable[Facts], first: int) -> str:
+def _address_problem(given: Iterable[str], entries: Iterable[Address], first: int) -> str:
     """Link-local addresses are not among the entries; flannel would fall back to one."""
     wanted = [address for address in map(as_address, given) if address]
     interface_of = {address: entry.get("interface") for entry in entries if (address := as_address(entry["address"]))}
@@ -174,7 +179,7 @@ def _address_problem(given: Iterable[str], entries: Iterable[Facts], first: int)
     return ""
 
 
-def other_family_first(nodes: Iterable[Facts]) -> list[str]:
+def other_family_first(nodes: Iterable[NodeSubnets]) -> list[str]:
     """Dual-stack Nodes whose first address and first pod CIDR are of different IP families."""
     dual_stack = (node for node in nodes if node["addresses"] and len(node["pod_cidrs"]) > 1)
     return [node["name"] for node in dual_stack if (":" in node["addresses"][0]) != (":" in node["pod_cidrs"][0])]

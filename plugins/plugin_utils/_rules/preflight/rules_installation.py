@@ -24,7 +24,7 @@ def _source(observed: Observed, host: str) -> str:
 def kubelet_unit(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """The kubelet reads the files that kubeadm writes, and this run does not switch a running one to them."""
     for host, facts in () if observed.taking_over else observed.nodes():
-        seen, joined = section(facts, "installation"), observed.state(host) == COMPLETE
+        seen, joined = facts.get("installation") or {}, observed.state(host) == COMPLETE
         installs = _source(observed, host) != "preinstalled"
         # An installed package is not installed again, so its drop-in does not come back.
         stays = joined and _source(observed, host) == "repository" and seen.get("drop_in_removed")
@@ -46,13 +46,13 @@ def shadowed(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """The binaries that this run installs are the ones that run. Other ones of the same version do no harm yet."""
     version = wanted(observed.inventory)
     for host, facts in observed.nodes():
-        source, seen = _source(observed, host), section(facts, "installation")
+        source, seen = _source(observed, host), facts.get("installation") or {}
         if source == "preinstalled" or observed.taking_over:
             continue
-        own = observed.inventory.variables.get(host, {}).get("kubernetes_packages_bin_dir")
-        directory = str(own if own and source == "bundle" else installation.PACKAGES_BIN_DIR)
+        bin_dir = observed.inventory.variables.get(host, {}).get("kubernetes_packages_bin_dir")
+        directory = str(bin_dir if bin_dir and source == "bundle" else installation.PACKAGES_BIN_DIR)
         found = installation.shadowing(seen, directory)
-        versions = {section(section(facts, "binaries"), name).get("version") for name in found}
+        versions = {section(facts.get("binaries") or {}, name).get("version") for name in found}
         wrong = version is not None and versions != {str(version).lstrip("v")} and observed.state(host) != COMPLETE
         if found:
             yield Finding(
@@ -68,7 +68,7 @@ def shadowed(observed: Observed, __: Thresholds) -> Iterator[Finding]:
 def held(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """Only a warning, because the workers of a stopped cluster must not block its rebuild."""
     for host, facts in observed.nodes():
-        if section(section(facts, "services"), "kubelet").get("state") == HELD:
+        if section(facts.get("services") or {}, "kubelet").get("state") == HELD:
             message = "stop_cluster has stopped the kubelet, and this run does not start it"
             yield Finding("node.kubelet_held", WARNING, message, "run start_cluster", (host,))
 

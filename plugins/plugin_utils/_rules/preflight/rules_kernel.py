@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
+from typing import TYPE_CHECKING
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding
 from ....module_utils._kubeadm.state import COMPLETE
@@ -16,7 +17,10 @@ from ..._inventory.model import as_int
 from ..._inventory.schema import CGROUP_VERSION
 from ..inventory.rules_pools import patched
 from ..inventory.rules_version import line
-from .model import Facts, Observed, Thresholds, section
+from .model import Observed, Thresholds
+
+if TYPE_CHECKING:
+    from ....module_utils._core.node_model import NodeFacts
 
 # ID in os-release.
 DNF_SYSTEMS = ("almalinux", "amzn", "centos", "fedora", "ol", "rhel", "rocky")
@@ -71,9 +75,9 @@ def cgroup(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """KEP-5573: from 1.35 the kubelet does not start on cgroup v1 unless failCgroupV1 is false."""
     minor = line(observed.inventory)
     for host, facts in observed.nodes():
-        if section(facts, "cgroup").get("version") != 1 or _wanted_cgroup(observed, host) == 2:
+        if (facts.get("cgroup") or {}).get("version") != 1 or _wanted_cgroup(observed, host) == 2:
             continue
-        overlay = patched(*(observed.inventory.value(f"kubeops_{own}kubelet_config", host) for own in ("", "node_")))
+        overlay = patched(*(observed.inventory.value(f"kubeops_{kind}kubelet_config", host) for kind in ("", "node_")))
         allowed = isinstance(overlay, Mapping) and overlay.get("failCgroupV1") is False
         refused = minor >= CGROUP_V1_REFUSED_SINCE and not allowed
         fix = f"set {CGROUP_VERSION} to 2 and run migrate_cluster" if _migrates(observed, host) else BOOT_WITH_V2
@@ -103,7 +107,7 @@ def cgroup(observed: Observed, __: Thresholds) -> Iterator[Finding]:
 def cgroup_version(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """Only a migration reboots a node for it."""
     for host, facts in () if observed.migrating else observed.nodes():
-        has, wanted = section(facts, "cgroup").get("version"), _wanted_cgroup(observed, host)
+        has, wanted = (facts.get("cgroup") or {}).get("version"), _wanted_cgroup(observed, host)
         if has and wanted in (1, 2) and has != wanted:
             keep = f"set {CGROUP_VERSION} to {has} for this host"
             fix = "run migrate_cluster, which drains and reboots it" if _migrates(observed, host) else BOOT_WITH_V2
@@ -126,7 +130,7 @@ def swap(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     if observed.inventory.value("kubeops_swap") == "tolerate":
         return
     for host, facts in observed.nodes():
-        found = section(facts, "swap")
+        found = facts.get("swap") or {}
         listed = sorted({*found.get("active", ()), *found.get("fstab", ()), *found.get("units", ())})
         if listed:
             yield Finding(
@@ -158,13 +162,13 @@ def modules(observed: Observed, __: Thresholds) -> Iterator[Finding]:
             )
 
 
-def modules_package(facts: Facts, needed: Iterable[str], package_source: object) -> str:
+def modules_package(facts: NodeFacts, needed: Iterable[str], package_source: object) -> str:
     """The package that node_prep installs on a new node for missing modules; empty if it installs none.
 
     Nodes that install from a bundle may have no repository.
     """
     missing = set(needed) & set(facts.get("missing_kernel_modules") or ())
-    can_install = section(facts, "os").get("id") in DNF_SYSTEMS and package_source != "bundle"
+    can_install = (facts.get("os") or {}).get("id") in DNF_SYSTEMS and package_source != "bundle"
     can_install &= facts.get("kernel_modules_offered") is not False and not facts.get("container")
     return f"kernel-modules-extra-{facts['kernel']}" if missing and can_install else ""
 
@@ -176,8 +180,8 @@ def _tunnel_modules(observed: Observed) -> list[str]:
     return pod_network_modules(plugin)
 
 
-def _install_modules(facts: Facts) -> str:
-    system, release = section(facts, "os").get("id"), facts.get("kernel")
+def _install_modules(facts: NodeFacts) -> str:
+    system, release = (facts.get("os") or {}).get("id"), facts.get("kernel")
     if facts.get("container"):
         return "load them with modprobe on the host that runs this container"
     if facts.get("kernel_modules_offered") is False:
@@ -194,7 +198,7 @@ def _install_modules(facts: Facts) -> str:
 def cgroup_controllers(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """Raspberry Pi OS boots with cgroup_disable=memory."""
     for host, facts in observed.nodes():
-        enabled = section(facts, "cgroup").get("controllers")
+        enabled = (facts.get("cgroup") or {}).get("controllers")
         missing = [name for name in CONTROLLERS if enabled and name not in enabled]
         if not missing:
             continue

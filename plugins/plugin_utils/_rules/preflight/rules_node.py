@@ -10,7 +10,7 @@ from contextlib import suppress
 from dataclasses import replace
 from functools import reduce
 from ipaddress import ip_interface
-from typing import Any
+from typing import TYPE_CHECKING
 
 from ....module_utils._core import paths
 from ....module_utils._core.finding import ERROR, WARNING, Finding, shown
@@ -25,7 +25,10 @@ from ..._inventory.model import Inventory, Network, as_int, overlap, parse_endpo
 from ..inventory.rules_network import ALL_SUBNETS
 from ..inventory.rules_version import bundle_architectures, wanted
 from . import rules_kernel, rules_local_balancer, rules_runtime
-from .model import Facts, Observed, Thresholds, section
+from .model import Observed, Thresholds, section
+
+if TYPE_CHECKING:
+    from ....module_utils._core.node_model import Listener, MarkerData
 
 # The kubelet's defaults: https://kubernetes.io/docs/concepts/scheduling-eviction/node-pressure-eviction/
 EVICTION_PERCENT = {paths.KUBELET: 10, "/var/lib/containerd": 15}
@@ -64,8 +67,10 @@ def cpus_and_memory(observed: Observed, limits: Thresholds) -> Iterator[Finding]
     for host, facts in observed.nodes():
         role = "control plane" if observed.is_control_plane(host) else "worker"
         prefix = role.replace(" ", "_")
-        for fact, rule, unit in (("cpu_count", "cpus", "CPUs"), ("memory_mib", "memory", "MiB of memory")):
-            has, variable = facts.get(fact), f"{prefix}_{fact if fact == 'memory_mib' else 'cpus'}"
+        for has, variable, rule, unit in (
+            (facts.get("cpu_count"), f"{prefix}_cpus", "cpus", "CPUs"),
+            (facts.get("memory_mib"), f"{prefix}_memory_mib", "memory", "MiB of memory"),
+        ):
             least = getattr(limits, variable)
             if has is not None and has < least:
                 yield Finding(
@@ -122,7 +127,7 @@ def vip_network(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     if vip is None or observed.inventory.value("kubeops_load_balancer") != "haproxy":
         return
     for host in observed.inventory.load_balancers:
-        entries = section(observed.facts, host).get("addresses") or ()
+        entries = observed.facts.get(host, {}).get("addresses") or ()
         networks = [ip_interface(f"{entry['address']}/{entry['prefix']}").network for entry in entries]
         if networks and not any(vip in network for network in networks):
             yield Finding(
@@ -157,9 +162,9 @@ def ports(observed: Observed, __: Thresholds) -> Iterator[Finding]:
             )
 
 
-def _expected(entry: Facts, user: str, own: tuple[str, ...], processes: tuple[str, ...]) -> bool:
+def _expected(entry: Listener, user: str, users: tuple[str, ...], processes: tuple[str, ...]) -> bool:
     """haproxy and an external etcd start before Kubernetes, so they may be running from an earlier run."""
-    if user in own and entry["process"] == user:
+    if user in users and entry["process"] == user:
         return True
     return bool(processes) and entry["process"] in (None, *processes)
 
@@ -189,7 +194,7 @@ def disk(observed: Observed, limits: Thresholds) -> Iterator[Finding]:
     nodes = observed.inventory.nodes
     for host, facts in observed.machines():
         for path, least in limits.disk_free_mib.items():
-            free = section(section(facts, "disk"), path).get("free_mib")
+            free = section(facts.get("disk") or {}, path).get("free_mib")
             needed = observed.keeps_etcd(host) if path == paths.ETCD_DATA else host in nodes
             if free is not None and free < least and needed:
                 yield Finding(
@@ -209,7 +214,7 @@ def disk_pressure(observed: Observed, __: Thresholds) -> Iterator[Finding]:
         return
     for host, facts in observed.nodes():
         for path, percent in EVICTION_PERCENT.items():
-            space = section(section(facts, "disk"), path)
+            space = section(facts.get("disk") or {}, path)
             if space.get("total_mib") and space["free_mib"] * 100 < space["total_mib"] * percent:
                 yield Finding(
                     "node.disk_pressure",
@@ -226,7 +231,7 @@ def disk_pressure(observed: Observed, __: Thresholds) -> Iterator[Finding]:
 def clock(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """A time service can be running and not have reached its servers."""
     for host, facts in observed.machines():
-        time = section(facts, "time")
+        time = facts.get("time") or {}
         # A system container has its machine's clock.
         if time.get("synchronized") is False and facts.get("container") is None:
             keeper = time.get("service")
@@ -265,7 +270,7 @@ def architecture(observed: Observed, __: Thresholds) -> Iterator[Finding]:
 def preinstalled(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """Binaries that should be preinstalled are present."""
     for host, facts in observed.nodes():
-        missing = [name for name in ("kubeadm", "kubelet") if name not in section(facts, "binaries")]
+        missing = [name for name in ("kubeadm", "kubelet") if name not in (facts.get("binaries") or {})]
         if missing and observed.inventory.value("kubeops_package_source", host) == "preinstalled":
             yield Finding(
                 "node.preinstalled",
@@ -281,7 +286,7 @@ def preinstalled(observed: Observed, __: Thresholds) -> Iterator[Finding]:
 def operating_system(observed: Observed, limits: Thresholds) -> Iterator[Finding]:
     """Warns about an untested operating system."""
     for host, facts in observed.nodes():
-        system = section(facts, "os")
+        system = facts.get("os") or {}
         names = {str(system.get("id")), f"{system.get('id')} {str(system.get('version_id')).split('.', 1)[0]}"}
         names.add(f"{system.get('id')} {system.get('version_id')}")
         if system and limits.tested_os and not names & {*TESTED_OS, *limits.tested_os}:
@@ -330,7 +335,7 @@ def unfinished(observed: Observed, __: Thresholds) -> Iterator[Finding]:
         )
 
 
-def _partial(markers: Mapping[str, Any], policy: str, confirmed: bool) -> tuple[str, str]:
+def _partial(markers: MarkerData, policy: str, confirmed: bool) -> tuple[str, str]:
     """Level, and what this run will do, as the modules that act decide it."""
     if policy == "fail":
         safe = goes_on(markers)
@@ -428,7 +433,7 @@ def running_version(observed: Observed, __: Thresholds) -> Iterator[Finding]:
 
 def _running_versions(observed: Observed) -> Iterator[tuple[str, KubeVersion]]:
     for host, facts in observed.nodes():
-        seen = section(section(facts, "binaries"), "kubelet")
+        seen = section(facts.get("binaries") or {}, "kubelet")
         if observed.is_control_plane(host):
             seen = section(section(observed.kubernetes(host), "components"), "kube-apiserver")
         if observed.state(host) == COMPLETE and seen.get("version"):

@@ -12,10 +12,10 @@ from ....module_utils._core.finding import ERROR, WARNING, Finding
 from ....module_utils._host import nvidia
 from ..._inventory import gpu_nodes
 from ..._inventory.schema import NODE_RUNTIMES
-from .model import Facts, Observed, Thresholds, section
+from .model import Observed, Thresholds
 
 if TYPE_CHECKING:
-    from ....module_utils._core.node_model import Nvidia
+    from ....module_utils._core.node_model import NodeFacts, Nvidia
 
 GUIDE = "https://docs.nvidia.com/datacenter/tesla/driver-installation-guide/"
 CUDA = "https://developer.download.nvidia.com/compute/cuda/repos"
@@ -43,10 +43,10 @@ def _listed(observed: Observed, host: str) -> bool:
     return gpu_nodes.has_nvidia(observed.inventory.value(NODE_RUNTIMES, host))
 
 
-def _nodes(observed: Observed) -> Iterator[tuple[str, Facts, Nvidia]]:
+def _nodes(observed: Observed) -> Iterator[tuple[str, NodeFacts, Nvidia]]:
     for host, facts in observed.nodes():
-        if _listed(observed, host) and section(facts, "nvidia"):
-            yield host, facts, facts["nvidia"]
+        if _listed(observed, host) and (found := facts.get("nvidia")):
+            yield host, facts, found
 
 
 def installation(system: Mapping[str, Any], arch: str) -> str:
@@ -60,8 +60,8 @@ def installation(system: Mapping[str, Any], arch: str) -> str:
     return f"enable EPEL, and run: dnf config-manager --add-repo {repository} && {headers} && {install}"
 
 
-def _fix(facts: Facts, found: Nvidia) -> str:
-    install = f"{installation(section(facts, 'os'), str(facts.get('arch')))} . Then reboot the node"
+def _fix(facts: NodeFacts, found: Nvidia) -> str:
+    install = f"{installation(facts.get('os') or {}, str(facts.get('arch')))} . Then reboot the node"
     if not found["library"] or not found["smi"]:
         return install
     if not found["module"]:
@@ -74,8 +74,8 @@ def _fix(facts: Facts, found: Nvidia) -> str:
 def driver(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """A node that has lost its driver later must not block changes to the rest of the cluster."""
     for host, facts in observed.nodes():
-        if _listed(observed, host) and not section(facts, "nvidia"):
-            problem = f"the NVIDIA driver could not be checked: {section(facts, 'notes').get('nvidia')}"
+        if _listed(observed, host) and not facts.get("nvidia"):
+            problem = f"the NVIDIA driver could not be checked: {(facts.get('notes') or {}).get('nvidia')}"
             yield Finding("node.nvidia_driver", ERROR, problem, "correct this error on the node", hosts=(host,))
     for host, facts, found in _nodes(observed):
         if not found["operator"] and (problem := nvidia.driver_problem(found)):
@@ -99,7 +99,7 @@ def operator(observed: Observed, __: Thresholds) -> Iterator[Finding]:
 def operator_settings(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """A refusal, as for other unmanaged configurations, would stop every run once the Operator is installed."""
     for host, facts in observed.nodes():
-        if not section(facts, "nvidia").get("operator") or section(facts, "runtime").get("managed") is not False:
+        if not (facts.get("nvidia") or {}).get("operator") or (facts.get("runtime") or {}).get("managed") is not False:
             continue
         if names := [name for name in RUNTIME_SETTINGS if observed.inventory.variables.get(host, {}).get(name)]:
             yield Finding(

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from typing import TYPE_CHECKING
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding
 from ....module_utils._host.runtime import handlers
@@ -20,7 +21,10 @@ from ..._inventory import bundled_runtime
 from ..._inventory.schema import NODE_RUNTIMES
 from ..inventory.rules_version import line
 from . import rules_kernel
-from .model import Facts, Observed, Thresholds, section
+from .model import Observed, Thresholds
+
+if TYPE_CHECKING:
+    from ....module_utils._core.node_model import NodeFacts
 
 INSTALL = {
     "crun": "install the package crun",
@@ -33,11 +37,12 @@ def runtime(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """KEP-4033: from 1.39 the kubelet asks the runtime for its cgroup driver, which containerd 1.x cannot tell."""
     minor = line(observed.inventory)
     for host, facts in observed.nodes():
-        found = section(facts, "runtime")
-        version = numbers(str(found.get("version") or ""))
+        found = facts.get("runtime") or {}
+        installed = str(found.get("version") or "")
+        version = numbers(installed)
         if found.get("name") != "containerd" or not version or version[0] >= 2 or minor < CONTAINERD_2_WANTED_SINCE:
             continue
-        if numbers(_coming_runtime(observed, host, found["version"])) >= (2,):
+        if numbers(_coming_runtime(observed, host, installed)) >= (2,):
             continue
         yield Finding(
             "node.containerd",
@@ -51,7 +56,7 @@ def runtime(observed: Observed, __: Thresholds) -> Iterator[Finding]:
 def runtime_drop_ins(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """Announces the drop-in files that containerd will not read."""
     for host, facts in observed.nodes():
-        found, joined = section(facts, "runtime"), observed.state(host) != ABSENT
+        found, joined = facts.get("runtime") or {}, observed.state(host) != ABSENT
         installed = str(found.get("version") or "")
         if found.get("name") != "containerd" or (joined and not found.get("managed")):
             continue
@@ -70,7 +75,7 @@ def runtime_drop_ins(observed: Observed, __: Thresholds) -> Iterator[Finding]:
 def runtime_binaries(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """The collection installs no extra runtime, except NVIDIA's. CRI-O's package, if it is still to come, has crun."""
     for host, facts in observed.nodes():
-        found, name = section(facts, "runtime"), str(observed.inventory.value("kubeops_container_runtime", host))
+        found, name = facts.get("runtime") or {}, str(observed.inventory.value("kubeops_container_runtime", host))
         try:
             wanted = handlers.parse(observed.inventory.value(NODE_RUNTIMES, host)) if "programs" in found else ()
         except ValueError:
@@ -101,10 +106,10 @@ def runtime_binaries(observed: Observed, __: Thresholds) -> Iterator[Finding]:
                 )
 
 
-def _lacks_oci_runtime(facts: Facts) -> bool:
+def _lacks_oci_runtime(facts: NodeFacts) -> bool:
     """NVIDIA's runtime starts one from PATH. CRI-O's package has its own in /usr/libexec/crio."""
-    binaries = section(facts, "binaries")
-    return not (binaries.get("crun") or binaries.get("runc") or section(facts, "nvidia").get("operator"))
+    binaries = facts.get("binaries") or {}
+    return not (binaries.get("crun") or binaries.get("runc") or (facts.get("nvidia") or {}).get("operator"))
 
 
 def _coming_runtime(observed: Observed, host: str, found: str) -> str:
@@ -123,11 +128,11 @@ def runtime_packages(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """No repository of a system with dnf has cri-dockerd, unless somebody added one; the role asks it in time."""
     for host, facts in observed.nodes():
         given = observed.inventory.variables.get(host, {})
-        binaries = section(facts, "binaries")
+        binaries = facts.get("binaries") or {}
         elsewhere = given.get("container_runtime_packages") or given.get("container_runtime_repository")
         if (
             observed.inventory.value("kubeops_container_runtime", host) == "docker"
-            and section(facts, "os").get("id") in rules_kernel.DNF_SYSTEMS
+            and (facts.get("os") or {}).get("id") in rules_kernel.DNF_SYSTEMS
             and str(given.get("container_runtime_source") or "package") == "package"
             and not elsewhere
             and not {"dockerd", "cri-dockerd"} <= set(binaries)

@@ -11,7 +11,7 @@ from ....module_utils._core import interpreter
 from ....module_utils._core.finding import ERROR, WARNING, Finding
 from ..._inventory.model import networks_or_none
 from ..._inventory.schema import EXTRA_SERVICE_SUBNETS
-from .model import ETCD, Observed, Thresholds, section
+from .model import ETCD, Observed, Thresholds
 
 MANUAL = "docs/preparing_nodes.md#proxy"
 
@@ -19,17 +19,17 @@ MANUAL = "docs/preparing_nodes.md#proxy"
 def python(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """Hosts of an external etcd issue certificates with the library. Other hosts need it only for later checks."""
     for host, facts in observed.machines():
-        found = section(facts, "python")
-        if found.get("other") and not found.get("cryptography") and not observed.only_balances(host):
+        found = facts.get("python") or {}
+        if (path := found.get("other")) and not found.get("cryptography") and not observed.only_balances(host):
             level = ERROR if host in observed.inventory.group(ETCD) and not observed.works(host) else WARNING
-            message = f"Ansible uses {found['other']}, which lacks cryptography and cannot use python3-cryptography"
-            yield Finding("node.python", level, message, interpreter.cryptography_fix(found["other"]), hosts=(host,))
+            message = f"Ansible uses {path}, which lacks cryptography and cannot use python3-cryptography"
+            yield Finding("node.python", level, message, interpreter.cryptography_fix(path), hosts=(host,))
 
 
 def proxy(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """Only the HTTPS proxy matters: the API server uses TLS for webhooks and aggregated APIs."""
     for host in observed.inventory.control_planes:
-        found = section(observed.facts.get(host, {}), "proxy")
+        found = observed.facts.get(host, {}).get("proxy") or {}
         if "https_proxy" in map(str.lower, found.get("inherited", ())):
             if missing := ",".join(_proxied_subnets(observed, found["no_proxy"])):
                 message = f"the API server has inherited the host's https_proxy, and uses it for {missing}"

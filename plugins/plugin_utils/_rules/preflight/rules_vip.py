@@ -6,10 +6,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
+from typing import TYPE_CHECKING
 
 from ....module_utils._core.finding import ERROR, Finding, some
 from ....module_utils._core.ip import as_address
 from .model import Facts, Observed, Thresholds, section
+
+if TYPE_CHECKING:
+    from ....module_utils._core.node_model import NodeFacts
 
 IN_USE = "vip.in_use"
 CHOOSE_ANOTHER = "choose an unused address in the nodes' subnet, outside the DHCP range"
@@ -33,14 +37,15 @@ def in_use(observed: Observed, __: Thresholds) -> Iterator[Finding]:
         yield Finding(IN_USE, ERROR, message, CHOOSE_ANOTHER, variable="kubeops_vip", value=vip)
 
 
-def other_machines(responders: Iterable[str], balancers: Mapping[str, Facts]) -> list[str]:
+def other_machines(responders: Iterable[str], balancers: Mapping[str, NodeFacts]) -> list[str]:
     """The MAC addresses that belong to no load balancer. None if one was not observed, because it may be the holder."""
     if not all(facts.get("addresses") for facts in balancers.values()):
         return []
-    return sorted(set(responders) - {entry["mac"] for facts in balancers.values() for entry in facts["addresses"]})
+    macs = {entry["mac"] for facts in balancers.values() for entry in facts["addresses"] or ()}
+    return sorted(set(responders) - macs)
 
 
-def holds(facts: Facts, vip: str) -> bool:
+def holds(facts: NodeFacts, vip: str) -> bool:
     """Whether the host had the address when it was observed."""
     return any(as_address(entry["address"]) == as_address(vip) for entry in facts.get("addresses") or ())
 
@@ -49,12 +54,12 @@ def _responders(reachability: Facts) -> list[str]:
     return list(section(reachability, "virtual_address").get("responders", ()))
 
 
-def runs(facts: Facts, service: str) -> bool:
+def runs(facts: NodeFacts, service: str) -> bool:
     """Whether a service may be why the host has the address.
 
     A keepalived that crashed leaves its address behind, and removes it when it starts again.
     """
-    unit = section(section(facts, "services"), service)
+    unit = section(facts.get("services") or {}, service)
     return facts.get("services") is None or bool(unit.get("active") or unit.get("enabled"))
 
 

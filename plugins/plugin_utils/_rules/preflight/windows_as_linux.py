@@ -8,12 +8,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import fields, replace
 from ipaddress import ip_interface
-from typing import Any
+from typing import TYPE_CHECKING
 
 from ....module_utils._core.finding import Finding
 from ..._windows import state
 from . import rules_between, rules_node
 from .model import Facts, Observed, Thresholds
+
+if TYPE_CHECKING:
+    from ....module_utils._core.node_model import Address, NodeFacts
 
 # Rules about one node. Ports, disk space, the clock and preinstalled binaries need other fixes on Windows, and have
 # rules in rules_windows.py. The rest concern the Linux kernel, packages or control planes.
@@ -31,7 +34,7 @@ CLUSTER_RULES = (rules_between.identities, rules_between.one_cluster, rules_betw
 class WithWindows(Observed):
     """Windows workers count as nodes."""
 
-    def nodes(self) -> Iterator[tuple[str, Facts]]:
+    def nodes(self) -> Iterator[tuple[str, NodeFacts]]:
         """Observed nodes of both operating systems."""
         return ((host, self.facts[host]) for host in self.inventory.nodes if host in self.facts)
 
@@ -51,14 +54,14 @@ def linux_rules(observed: Observed, limits: Thresholds) -> Iterator[Finding]:
         yield from (one for rule in rules for one in rule(view, limits) if not managed.keys().isdisjoint(one.hosts))
 
 
-def _converted(facts: Facts) -> dict[str, Any]:
-    addresses = [
+def _converted(facts: Facts) -> NodeFacts:
+    addresses: list[Address] = [
         {
-            "address": one["address"],
-            "prefix": ip_interface(f"{one['address']}/{one['netmask'] or 32}").network.prefixlen,
-            "mac": one["mac"].lower(),
+            "address": interface["address"],
+            "prefix": ip_interface(f"{interface['address']}/{interface['netmask'] or 32}").network.prefixlen,
+            "mac": interface["mac"].lower(),
         }
-        for one in facts["interfaces"]
+        for interface in facts["interfaces"]
     ]
     return {
         "cpu_count": facts["cpu_count"],
