@@ -39,6 +39,22 @@ OPERATIONS = {"upgrade_cluster": "upgrade", "patch_nodes": "patching", "migrate_
 NAMED = 10
 
 
+class Participants(TypedDict):
+    """down: workers that are left out because they are down. absent: other unreachable workers.
+
+    unjoined_hosts: hosts that have not joined. nodes: names of all others.
+    probe_host: the control plane that measures the API. stops: versions that this run goes to.
+    """
+
+    absent: list[str]
+    down: list[str]
+    unjoined_hosts: list[str]
+    nodes: list[str]
+    probe_host: str
+    load_balancers: list[str]
+    stops: list[str]
+
+
 class Turn(TypedDict):
     """closed: why the rest waits for the next run, or empty. began: when the step's first worker began, or 0."""
 
@@ -146,13 +162,10 @@ def down_hosts(host: Host, *, found: Result) -> dict[str, list[str]]:
     return {"hosts": hosts if len(hosts) < len(present) else []}
 
 
-def participants(host: Host, *, seen: Result, down: Sequence[str] = ()) -> dict[str, Any]:
+def participants(host: Host, *, seen: Result, down: Sequence[str] = ()) -> Participants:
     """Who takes part, once the plan allows the upgrade. Other functions get the result as `run`.
 
     seen: the result of upgrade_cluster_facts.
-    down: workers that are left out because they are down. absent: other unreachable workers.
-    unjoined_hosts: hosts that have not joined. nodes: names of all others.
-    probe_host: the control plane that measures the API. stops: versions that this run goes to.
     """
     present, control_planes = host["ansible_play_hosts"], host.group(CONTROL_PLANE)
     unjoined_hosts = [name for name in present if host.hostvars[name]["ansible_facts"]["kubeops_upgrade"]["name"] == ""]
@@ -239,14 +252,14 @@ def _in_the_way(host: Host, left_out: Sequence[str], index: int) -> bool:
     return bool(further) and (not last or nothing_else)
 
 
-def failed(host: Host, run: Result) -> list[str]:
+def failed(host: Host, run: Participants) -> list[str]:
     """Hosts that failed in this run, and control planes that were unreachable from the start."""
     others = {*host["ansible_play_hosts"], *run["absent"], *run["down"], *run["unjoined_hosts"]}
     return [name for name in host["ansible_play_hosts_all"] if name not in others]
 
 
 def next_turn(
-    host: Host, *, run: Result, readiness: Result, batch: Sequence[str], static_pods: bool, previous: Result
+    host: Host, *, run: Participants, readiness: Result, batch: Sequence[str], static_pods: bool, previous: Result
 ) -> Turn:
     """Refuse to continue with broken nodes, and say how far the run is.
 
@@ -263,9 +276,7 @@ def next_turn(
         return {"closed": "", "progress": "", "began": 0, "shown": []}
     now, is_worker = clock.now().timestamp(), batch[0] not in host.group(CONTROL_PLANE)
     began = (previous.get("began") or now) if is_worker else 0
-    text = progress.text(
-        plan_result(host), batch, static_pods=static_pods, worked=now - began if began else 0
-    )
+    text = progress.text(plan_result(host), batch, static_pods=static_pods, worked=now - began if began else 0)
     line = f"{operation(host).capitalize()}: {text}: {some(list(batch), NAMED)}"
     return {"closed": "", "progress": text, "began": began, "shown": [line]}
 
@@ -282,7 +293,7 @@ def waiting(host: Host, control_plane: str = "", batch: Sequence[str] = ()) -> l
     return unique(servers, *batches)
 
 
-def refuse_broken(host: Host, run: Result, readiness: Result, batch: Sequence[str]) -> None:
+def refuse_broken(host: Host, run: Participants, readiness: Result, batch: Sequence[str]) -> None:
     """Too many nodes that failed or are not Ready, also with the batch that would be next.
 
     No loss of extended resources is tolerated, because the same change would cause it on the next nodes.
@@ -328,7 +339,7 @@ def _refuse_too_many_away(host: Host, away: list[str], batch: Sequence[str]) -> 
         )
 
 
-def hop_end(host: Host, *, run: Result) -> dict[str, Any]:
+def hop_end(host: Host, *, run: Participants) -> dict[str, Any]:
     """all: whether no host failed or was absent. version: the version of all nodes; empty if some are behind."""
     everyone = not failed(host, run) and not run["absent"]
     waiting = host.get("plan_upgrade_workers", "every_hop") != "every_hop" and len(hops(host)) > 1
@@ -361,7 +372,7 @@ def _cause(host: Host, task: str) -> str:
     return str(result.get("msg", task))
 
 
-def api_seen(host: Host, *, probe: Result, run: Result) -> dict[str, Any]:
+def api_seen(host: Host, *, probe: Result, run: Participants) -> dict[str, Any]:
     """What clients saw of the API during the upgrade, for people and for workflows."""
     account = probe.get("account") or {}
     service = account.get("service") or {}

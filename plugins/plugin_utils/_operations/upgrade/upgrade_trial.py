@@ -16,7 +16,7 @@ from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
 from ..._run.step import SHOWN
 from ..create.bundle_files import manifest
-from .upgrade import CONTROL_PLANE, OTHER_HOST, failed, hops
+from .upgrade import CONTROL_PLANE, OTHER_HOST, Participants, failed, hops
 
 ROLLBACK_SECONDS = 20
 NO_ROLLBACK = "To return to an older version, create the cluster with it, and restore a snapshot (docs/upgrades.md)"
@@ -25,10 +25,10 @@ NO_ROLLBACK = "To return to an older version, create the cluster with it, and re
 Observed = Mapping[str, Mapping[str, Any]]
 
 
-def failure(host: Host, *, run: Result, budget: Result, failures: PerHost) -> dict[str, str]:
+def failure(host: Host, *, run: Participants, budget: Result, failures: PerHost) -> dict[str, str]:
     """cause: why the trial must be rolled back; empty if nothing has failed."""
     noted = {name: failures[name] for name in host["ansible_play_hosts"]}
-    causes = [f"{name}: {one['cause']}" for name, one in noted.items() if one and one["cause"] != OTHER_HOST]
+    causes = [f"{name}: {note['cause']}" for name, note in noted.items() if note and note["cause"] != OTHER_HOST]
     causes += [f"{name} has failed or is unreachable" for name in failed(host, run)]
     causes += [budget["msg"]] if "what" in budget else []
     return {"cause": next(iter(causes), OTHER_HOST if any(noted.values()) else "")}
