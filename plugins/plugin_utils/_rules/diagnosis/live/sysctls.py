@@ -48,16 +48,16 @@ def _dotted(path: str) -> str:
 
 def _cause(node: Node, what: str, wanted: Mapping[str, str], kind: str, certainty: str = CERTAIN) -> Cause:
     """Sets the values, also in each file that has the wrong one."""
-    own, change, lines = values(node), [], []
+    current, change, lines = values(node), [], []
     edits: dict[str, list[str]] = {}
     for path, value in wanted.items():
         name = _dotted(path)
-        change.append(steps.sysctl(name, old=own[path], new=value))
-        lines.append(node.quote(name, f"{own[path] or 'empty'} instead of {value or 'empty'}"))
-        for one in node.live["sysctls"]["settings"] if "sysctls" in node.live else ():
-            if one["name"] in (path, name) and one["value"] == own[path]:
-                edits.setdefault(one["path"], []).append(f"/^ *-?{steps.literal(name)} *=/s/=.*/= {value}/")
-                lines.append(node.quote(one["path"], f"sets {name} = {one['value']}"))
+        change.append(steps.sysctl(name, old=current[path], new=value))
+        lines.append(node.quote(name, f"{current[path] or 'empty'} instead of {value or 'empty'}"))
+        for setting in node.live["sysctls"]["settings"] if "sysctls" in node.live else ():
+            if setting["name"] in (path, name) and setting["value"] == current[path]:
+                edits.setdefault(setting["path"], []).append(f"/^ *-?{steps.literal(name)} *=/s/=.*/= {value}/")
+                lines.append(node.quote(setting["path"], f"sets {name} = {setting['value']}"))
     change += [steps.edit(path, *expressions) for path, expressions in edits.items()]
     text = "set it, also in the file that has it" if edits else "set it. No file in sysctl.d has the wrong value"
     rule = "pods.forwarding" if any("forward" in path for path in wanted) else RULE
@@ -68,28 +68,28 @@ def _cause(node: Node, what: str, wanted: Mapping[str, str], kind: str, certaint
 def required(scene: Scene) -> Iterator[Cause]:
     """https://kubernetes.io/docs/setup/production-environment/container-runtimes/"""
     for node in scene.nodes:
-        own = values(node)
+        current = values(node)
         devices = [name for role, name in scene.roles(node).items() if role != "lo"]
-        off = [path for name in devices if own.get(path := f"net/ipv4/conf/{name}/forwarding") == "0"]
+        off = [path for name in devices if current.get(path := f"net/ipv4/conf/{name}/forwarding") == "0"]
         # New interfaces get the default.
-        off += [path for path in ("net/ipv4/conf/default/forwarding",) if off and own.get(path) == "0"]
-        if own.get(FORWARD) == "0" and node.joined:
+        off += [path for path in ("net/ipv4/conf/default/forwarding",) if off and current.get(path) == "0"]
+        if current.get(FORWARD) == "0" and node.joined:
             yield _cause(
                 node, "IP forwarding is disabled, so pod traffic is dropped", {FORWARD: "1"}, "pods.forwarding"
             )
-        elif off and any(":" not in one for one in scene.pod_cidrs(node)):
+        elif off and any(":" not in cidr for cidr in scene.pod_cidrs(node)):
             what = f"IP forwarding is disabled on {off[0].split('/')[3]}, so pod traffic is dropped"
             yield _cause(node, what, dict.fromkeys(off, "1"), "live.pod_network")
         six = "net/ipv6/conf/all/forwarding"
-        if own.get(six) == "0" and any(":" in one for one in scene.pod_cidrs(node)):
+        if current.get(six) == "0" and any(":" in cidr for cidr in scene.pod_cidrs(node)):
             yield _ipv6_forwarding(node, six)
         if "sysctls" in node.live and scene.plugin(node) and scene.seen.pods_on(node, PROXY):
-            yield from _bridged(node, own)
-        silent = [path for name in ("all", *devices) if own.get(path := f"net/ipv4/conf/{name}/arp_ignore") == "8"]
+            yield from _bridged(node, current)
+        silent = [path for name in ("all", *devices) if current.get(path := f"net/ipv4/conf/{name}/arp_ignore") == "8"]
         if silent and scene.fails(node, *TRAFFIC) and scene.has_healthy:
             what = "the node answers no ARP requests, because arp_ignore is 8"
             yield _cause(node, what, dict.fromkeys(silent, "0"), "live.node_network", LIKELY)
-        yield from _exhausted(node, own)
+        yield from _exhausted(node, current)
 
 
 def _ipv6_forwarding(node: Node, path: str) -> Cause:
@@ -101,11 +101,11 @@ def _ipv6_forwarding(node: Node, path: str) -> Cause:
     return cause
 
 
-def _bridged(node: Node, own: Mapping[str, str]) -> Iterator[Cause]:
+def _bridged(node: Node, current: Mapping[str, str]) -> Iterator[Cause]:
     what = "bridged traffic bypasses netfilter, so Services fail between pods on this node"
-    if own.get(BRIDGED) == "0":
+    if current.get(BRIDGED) == "0":
         yield _cause(node, what, {BRIDGED: "1"}, "live.pod_network")
-    elif BRIDGED not in own:
+    elif BRIDGED not in current:
         calls = "/proc/sys/net/bridge/bridge-nf-call-*"
         step = Step("modprobe br_netfilter", f"echo 0 | tee {calls}", f"cat {calls}")
         risk = "the firewall then also filters other bridges, such as those of virtual machines"
@@ -114,12 +114,12 @@ def _bridged(node: Node, own: Mapping[str, str]) -> Iterator[Cause]:
         yield Cause(RULE, (node.host,), what, (line,), fix, kind="live.pod_network")
 
 
-def _exhausted(node: Node, own: Mapping[str, str]) -> Iterator[Cause]:
-    first, last = map(int, (own.get(PORTS) or DEFAULT_PORTS).split())
+def _exhausted(node: Node, current: Mapping[str, str]) -> Iterator[Cause]:
+    first, last = map(int, (current.get(PORTS) or DEFAULT_PORTS).split())
     if last - first < MIN_PORTS:
         what = f"the node has only {last - first + 1} local ports for its connections"
         yield _cause(node, what, {PORTS: DEFAULT_PORTS}, "live.node_network", LIKELY)
-    limit = int(own.get(CONNECTIONS) or 0)
+    limit = int(current.get(CONNECTIONS) or 0)
     if limit and (used := node.live["sysctls"]["connections"]) >= 0.95 * limit:
         what = f"the connection tracking table is full ({used} of {limit}), so new connections are dropped"
         yield _cause(node, what, {CONNECTIONS: str(max(2 * limit, MIN_CONNECTIONS))}, "live.node_network")
@@ -130,18 +130,19 @@ def unusual(scene: Scene) -> Iterator[Cause]:
     if not scene.fails_anywhere(*ANY):
         return
     paths = {node.host: _comparable(scene, node) for node in scene.nodes if "sysctls" in node.live}
-    own = {node.host: values(node) for node in scene.nodes}
+    sysctls = {node.host: values(node) for node in scene.nodes}
     wanted: dict[str, dict[str, str]] = {}
     for key in sorted({key for found in paths.values() for key in found}):
 
         def read(node: Node, key: str = key) -> str | None:
-            return own[node.host].get(paths.get(node.host, {}).get(key, ""))
+            path = paths.get(node.host, {}).get(key)
+            return sysctls[node.host][path] if path else None
 
         for node, value, usual in scene.odd(read, *(TRAFFIC if key.startswith("net/") else (START,))):
             if re.fullmatch(r"[\w ,-]*", usual) and (not SIZED.search(key) or _far_lower(value, usual)):
                 wanted.setdefault(node.host, {})[paths[node.host][key]] = usual
     for node in (node for node in scene.nodes if node.host in wanted):
-        tiny = {path: value for path, value in wanted[node.host].items() if _is_tiny(path, own[node.host][path])}
+        tiny = {path: value for path, value in wanted[node.host].items() if _is_tiny(path, sysctls[node.host][path])}
         names = list(map(_dotted, tiny or wanted[node.host]))
         what = f"kernel parameters differ from those of all healthy nodes: {some(names)}"
         cause = _cause(node, what, tiny or wanted[node.host], "live.node", LIKELY)
@@ -171,4 +172,4 @@ def _is_tiny(path: str, value: str) -> bool:
 
 def _far_lower(value: str, usual: str) -> bool:
     pairs = zip(value.split(), usual.split())
-    return any(one.isdigit() and other.isdigit() and int(one) * FAR_LOWER < int(other) for one, other in pairs)
+    return any(low.isdigit() and high.isdigit() and int(low) * FAR_LOWER < int(high) for low, high in pairs)
