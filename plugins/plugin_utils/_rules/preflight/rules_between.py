@@ -338,14 +338,15 @@ def _source_level(observed: Observed, host: str, purpose: str) -> str:
 
 
 def unread(observed: Observed, __: Thresholds) -> Iterator[Finding]:
-    """Facts that could not be gathered."""
+    """Facts that could not be gathered. Without some, no step knows whether the node is new, or what to install."""
     for host, facts in observed.machines():
         for name, reason in (facts.get("notes") or {}).items():
+            needed = name in ("kubernetes", "os")
             yield Finding(
                 "nodes.unread",
-                WARNING,
+                ERROR if needed else WARNING,
                 f"the fact {name} could not be read on the node ({_one_line(reason)})",
-                "correct that error on the node; until then, the checks that need this fact are skipped",
+                "correct that error on the node" + ("" if needed else "; until then, its checks are skipped"),
                 hosts=(host,),
             )
 

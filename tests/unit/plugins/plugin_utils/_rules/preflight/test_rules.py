@@ -139,6 +139,7 @@ SPOILT: list[tuple[Callable[[dict[str, Any]], None], tuple[str, str, str]]] = [
     (set_on("w1", "runtime.version", "1.7.28"), ("node.containerd", "warning", "w1")),
     (set_on("w1", "kubernetes.state", "partial"), ("node.partial", "error", "w1")),
     (set_on("w1", "notes", {"disk": "PermissionError"}), ("nodes.unread", "warning", "w1")),
+    (set_on("w1", "notes", {"kubernetes": "PermissionError"}), ("nodes.unread", "error", "w1")),
 ]
 
 
