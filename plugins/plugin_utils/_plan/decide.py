@@ -11,9 +11,9 @@ from typing import Any
 
 from ...module_utils._core import paths
 from ...module_utils._core.finding import some
-from ...module_utils._etcd.ship import unit
-from ...module_utils._host.files.plan import DAEMON_RELOAD, MISSING
+from ...module_utils._host.files.plan import DAEMON_RELOAD, MISSING, REMOVE
 from ...module_utils._network.cni.bridge import ADDS_RETRY
+from ...module_utils._operations.old_copies.plan import EARLY
 from . import typical
 
 COMPLETE = "complete"
@@ -37,7 +37,7 @@ REFUSED_SETTINGS = (
 )
 # Old copies expire, and each release has a new program for the timer, without a change of the inventory. So this is not
 # drift. check_cluster reports a missing timer.
-HOUSEKEEPING = ("old_copies", "renew_certificates")
+OLD_COPIES, RENEWAL = HOUSEKEEPING = "old_copies", "renew_certificates"
 # Files that hosts of an earlier release lack, with their reason in the plan. The inventory has not changed, so adding
 # one is not drift. A file with other content is.
 ADDITIONS = {
@@ -72,6 +72,11 @@ class Change:
     reason: str
     seconds: int = 0
     drift: bool = True
+
+    @property
+    def is_routine(self) -> bool:
+        """Whether it only installs or updates the renewal timer, or removes a copy that expires by default."""
+        return self.stage in HOUSEKEEPING and not self.drift and not self.reason.endswith(EARLY)
 
     def as_dict(self) -> dict[str, Any]:
         """For results and files."""
@@ -183,9 +188,8 @@ def unjoined_hosts(hosts: Iterable[str]) -> Iterator[Change]:
 
 
 def _change(stage: str, host: str, change: str, reason: str) -> Change:
-    if stage in HOUSEKEEPING:  # files, not a renewal
-        return Change(stage, host, change, reason, 1, drift=False)
-    return Change(stage, host, change, reason, typical.seconds(stage))
+    seconds = 1 if stage in HOUSEKEEPING else typical.seconds(stage)  # files, not a renewal
+    return Change(stage, host, change, reason, seconds)
 
 
 def _of_node(node: Node, roles: Mapping[str, str]) -> Iterator[Change]:
@@ -210,15 +214,17 @@ def _of_part(host: str, role: str, part: Mapping[str, Any], *, is_policy: bool =
     elif part.get("plan"):
         for step in part["plan"]:
             planned = _change(role, host, f"{step['action']} {step['target']}", step["reason"])
-            reason = _timer_update(step) if role == BACKUPS else _addition(step, is_policy)
-            yield replace(planned, reason=reason, drift=False) if reason else planned
+            reason = _timer_update(step) if role in (BACKUPS, RENEWAL) else _addition(step, is_policy)
+            is_drift = not reason and role != OLD_COPIES
+            yield replace(planned, reason=reason or planned.reason, drift=is_drift)
     elif part["changed"] or any(_found_in(part, name) for name in FINDINGS):
         yield _change(role, host, "update to match the inventory", _found(part))
 
 
 def _timer_update(step: Mapping[str, str]) -> str:
     """The reason of a step that is no drift, such as a new release's program. check_cluster reports a missing timer."""
-    differs = step["target"] in (unit.SETTINGS, unit.TIMER) and step["reason"] != MISSING
+    is_setting = step["target"].startswith("/") and step["target"].endswith((".json", ".timer"))
+    differs = step["action"] == REMOVE or (is_setting and step["reason"] != MISSING)
     return "" if differs else step["reason"]
 
 

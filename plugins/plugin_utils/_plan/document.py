@@ -15,7 +15,7 @@ from ...module_utils._core import columns, prometheus
 from ...module_utils._core.finding import counted, some
 from ...module_utils._version.verdict import UNKNOWN
 from . import typical
-from .decide import HOUSEKEEPING, MEMBERSHIP, Change
+from .decide import MEMBERSHIP, Change
 from .wording import readable
 
 DRIFT_CHECK = "create_cluster"  # other playbooks plan requested changes, which are not drift
@@ -53,7 +53,7 @@ class Document:
     @property
     def to_approve(self) -> tuple[Change, ...]:
         """The changes that need a second person's approval, if approval is required."""
-        return tuple(change for change in self.to_do if change.stage not in HOUSEKEEPING)
+        return tuple(change for change in self.to_do if not change.is_routine)
 
     @property
     def seconds(self) -> int:

@@ -14,6 +14,8 @@ from ..._core.plan import Plan, Step
 
 REMOVE = "remove"
 DAYS = 90
+# Ends the reason for a copy that would stay by default. With approvers, its removal needs a signature.
+EARLY = f", which is less than the default of {DAYS}"
 # ca.key.20261121T120000.000000Z, member.20261121T120000Z, 20261121T120000.000000Z.tar.gz
 _STAMP = re.compile(r"\.?(\d{8}T\d{6})(?:\.\d{6})?Z")
 
@@ -51,8 +53,12 @@ def make(copies: Iterable[Copy], now: datetime, days: int, keep_newest: bool) ->
         groups.setdefault(copy.original, []).append(copy)
     surplus = (copy for group in groups.values() for copy in _surplus(group, keep_newest and not group[0].is_leftover))
     old = (copy for copy in surplus if _age(copy, now).days >= (1 if copy.is_leftover else days))
-    steps = (Step(REMOVE, copy.path, f"{_age(copy, now).days} days old") for copy in old)
+    steps = (Step(REMOVE, copy.path, _reason(copy, _age(copy, now).days)) for copy in old)
     return Plan(tuple(sorted(steps, key=lambda step: step.target)))
+
+
+def _reason(copy: Copy, days: int) -> str:
+    return f"{days} days old{EARLY if days < DAYS and not copy.is_leftover else ''}"
 
 
 def _surplus(copies: Sequence[Copy], keep_newest: bool) -> Sequence[Copy]:

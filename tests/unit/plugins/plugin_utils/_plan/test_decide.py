@@ -4,9 +4,12 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from datetime import datetime, timedelta, timezone
 from typing import Any
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.old_copies import plan as old_copies
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._plan import document, sources
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._plan.decide import (
     CLUSTER,
     COMPLETE,
@@ -147,3 +150,42 @@ def test_only_other_settings_of_the_backup_timer_are_drift(target, reason, drift
     node = Node("cp1", "control_plane", "complete", parts={"backup_timer": part})
     plan = decide([node], {}, {"backup_timer": "etcd_backup"})
     assert (plan.due, plan.setup, plan.changes[0].drift) == (("cp1",), (), drift)
+
+
+def needs_approval(*changes: Change) -> bool:
+    """As read from a plan file."""
+    saved = document.Document("create_cluster", "prod", "", ("cp1",), changes).as_json()
+    return bool(document.read(saved).to_approve)
+
+
+def test_a_renewal_needs_approval() -> None:
+    renewal = {"plan": [{"action": "renew", "target": "apiserver", "reason": "expires in 12 days"}]}
+    assert needs_approval(*sources.of_results("renew_certificates", {"cp1": renewal}))
+
+
+@pytest.mark.parametrize(
+    ("action", "target", "reason", "needed"),
+    [
+        ("write", "/etc/kubeops/renew-certificates.json", "missing", False),
+        ("write", "/etc/systemd/system/kubeops-approve-kubelets.service", "content differs", False),
+        ("enable", "kubeops-renew-certificates.timer", "unit is disabled", False),
+        ("write", "/etc/kubeops/renew-certificates.json", "content differs", True),
+        ("write", "/etc/systemd/system/kubeops-renew-certificates.timer", "content differs", True),
+        ("remove", "/etc/systemd/system/kubeops-approve-kubelets.service", "no longer needed", True),
+    ],
+)
+def test_only_additions_to_the_renewal_timer_need_no_approval(
+    action: str, target: str, reason: str, needed: bool
+) -> None:
+    parts = {"timer": {"changed": True, "plan": [{"action": action, "target": target, "reason": reason}]}}
+    (change,) = decide([node("cp1", parts)], {}, {"timer": "renew_certificates"}).changes
+    assert needs_approval(change) is change.drift is needed
+
+
+@pytest.mark.parametrize(("age", "is_leftover", "needed"), [(89, False, True), (90, False, False), (2, True, False)])
+def test_only_the_default_expiry_needs_no_approval(age: int, is_leftover: bool, needed: bool) -> None:
+    now = datetime(2026, 11, 21, tzinfo=timezone.utc)
+    copy = old_copies.Copy("/a.1", "/a", now - timedelta(days=age), is_leftover)
+    parts = {"old": old_copies.make([copy], now, 0, keep_newest=False).as_result()}
+    (change,) = decide([node("w1", parts)], {}, {"old": "old_copies"}).changes
+    assert needs_approval(change) is needed and not change.drift
