@@ -20,14 +20,14 @@ extends_documentation_fragment:
 options:
   state:
     description:
-      - V(taken) takes a backup, applies the retention, uploads it, and writes the metrics.
+      - V(taken) takes a backup, applies the retention, uploads it, and writes the metrics. V(pruned) only applies it.
       - V(asked) returns the member that etcd can best spare. V(listed) returns whether this host has a backup.
       - V(keys_stored) stores this host's keys in an external etcd, encrypted.
       - V(uploaded) uploads O(path). V(exported) writes an encrypted copy of it that the login user can fetch.
       - V(written) writes the private files in C(files) of O(options), which are Base64 by path.
       - V(present) installs the timer, and V(absent) removes it.
     type: str
-    choices: [asked, listed, keys_stored, taken, uploaded, exported, written, present, absent]
+    choices: [asked, listed, keys_stored, pruned, taken, uploaded, exported, written, present, absent]
     required: true
   options:
     description: The backup's settings, as in C(/etc/kubeops/etcd-backup.json).

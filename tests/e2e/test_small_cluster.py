@@ -64,7 +64,7 @@ def test_a_restore_straight_from_a_bucket(small: Cluster, tmp_path: Path) -> Non
         (line,) = (
             one for one in json.loads((tmp_path / "check.json").read_text())["checks"] if one["name"] == "rebuild"
         )
-        assert line["status"] == "ok" and "has no keys" in line["summary"], line
+        assert line["status"] == "ok" and "the newest off-site backup is" in line["summary"], line
         run(
             "restore_etcd",
             kubeops_confirm="kubernetes",

@@ -14,6 +14,10 @@ from typing import Any
 CLASSES = ("manual", "hourly", "daily", "weekly")
 # Tolerated skew between synchronized clocks.
 CLOCK_TOLERANCE = timedelta(minutes=5)
+# A snapshot's flaws. UNPROVEN: its test restore could not run, which does not mean that it is bad. INCOMPLETE: it is
+# not enough for a rebuild. MIGRATING, which manifests list as missing: it is not even with keys from elsewhere.
+UNPROVEN, INCOMPLETE = "unproven", "incomplete"
+MIGRATING = "it was taken in the middle of a migration of the pod network"
 
 
 @dataclass(frozen=True)
@@ -29,11 +33,19 @@ def rules(options: Mapping[str, Mapping[str, Any] | None]) -> dict[str, Rule]:
     return {name: Rule(rule.get("count"), rule.get("days")) for name, rule in options.items() if rule is not None}
 
 
+def longer(first: Mapping[str, Any], second: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the options of a retention that keeps whatever one of these two keeps."""
+    found: dict[str, Any] = {}
+    for name in CLASSES:
+        limits = {key: [(given.get(name) or {}).get(key) for given in (first, second)] for key in ("count", "days")}
+        found[name] = {key: None if None in both else max(both) for key, both in limits.items()}
+    return found
+
+
 @dataclass(frozen=True)
 class Entry:
     """A snapshot in a directory.
 
-    unproven: its test restore could not run, which does not mean that it is bad.
     uid: of kube-system, which survives a restore, unlike etcd's cluster ID; empty if it is unknown.
     """
 
@@ -41,17 +53,30 @@ class Entry:
     schedule: str
     taken_at: datetime
     cluster_name: str
-    unproven: bool = False
+    flaws: frozenset[str] = frozenset()
     uid: str = ""
 
     def with_manifest(self, manifest: Mapping[str, Any]) -> Entry:
         """Add what the file name does not tell."""
-        return replace(self, unproven=is_unproven(manifest), uid=str(manifest.get("kubernetes_uid") or ""))
+        return replace(self, flaws=flaws(manifest), uid=str(manifest.get("kubernetes_uid") or ""))
 
 
 def is_unproven(manifest: Mapping[str, Any]) -> bool:
     """Whether a test restore was requested for this snapshot, but could not run."""
     return manifest.get("proof", {}) is None
+
+
+def flaws(manifest: Mapping[str, Any]) -> frozenset[str]:
+    """What a snapshot lacks. It never displaces one that has what it lacks."""
+    missing = (manifest.get("rebuild") or {"missing": ["keys"]}).get("missing") or ()
+    found = {UNPROVEN: is_unproven(manifest), INCOMPLETE: bool(missing), MIGRATING: MIGRATING in missing}
+    return frozenset(flaw for flaw, applies in found.items() if applies)
+
+
+def supersedes(new: Mapping[str, Any], old: Mapping[str, Any]) -> bool:
+    """Whether the manifests show that a snapshot is from the same cluster as another, and at least as good."""
+    same = bool(old.get("kubernetes_uid")) and old["kubernetes_uid"] == new.get("kubernetes_uid")
+    return same and new.get("revision", 0) >= old.get("revision", 0) and flaws(new) <= flaws(old)
 
 
 def without_namesakes(entries: Sequence[Entry], uid: str) -> list[Entry]:
@@ -79,20 +104,18 @@ def surplus(
 ) -> list[tuple[Entry, str]]:
     """Return the snapshots to prune, oldest first, each with the reason.
 
-    entries: one cluster's snapshots, including verified, which was just checked. Only older ones are pruned. If
-    verified is untested, only untested ones are pruned. Untested snapshots do not count against tested ones.
-    Future-dated snapshots are neither pruned nor counted.
+    entries: one cluster's snapshots, including verified, which was just checked. Only older ones that have all
+    of its flaws are pruned. A snapshot counts only against those that have all of its flaws. Future-dated snapshots are
+    neither pruned nor counted.
     """
     found: list[tuple[Entry, str]] = []
-    newer: Counter[str] = Counter()
-    newer_proven: Counter[str] = Counter()
-    dated = [entry for entry in entries if not is_postdated(entry.taken_at, now)]
+    dated = (entry for entry in entries if not is_postdated(entry.taken_at, now))
+    newer: Counter[tuple[str, frozenset[str]]] = Counter()
     for entry in sorted(dated, key=lambda entry: entry.taken_at, reverse=True):
-        position = (newer if entry.unproven else newer_proven)[entry.schedule]
-        newer[entry.schedule] += 1
-        newer_proven[entry.schedule] += not entry.unproven
+        position = sum(newer[name, lacks] for name, lacks in newer if name == entry.schedule and lacks <= entry.flaws)
+        newer[entry.schedule, entry.flaws] += 1
         reason = _why(entry, position, rules.get(entry.schedule, Rule()), now)
-        if reason and entry.taken_at < verified.taken_at and (entry.unproven or not verified.unproven):
+        if reason and entry.taken_at < verified.taken_at and verified.flaws <= entry.flaws:
             found.append((entry, reason))
     return found[::-1]
 

@@ -362,14 +362,14 @@ def surplus(
     """Return this cluster's snapshots to prune, with reasons; none unless one of its snapshots can be verified.
 
     A snapshot with a higher revision than the newest verified one is kept, with all older ones, see lost_before. If the
-    newest verified one is untested, it supersedes only untested ones, and the newest tested one supersedes the rest.
+    newest verified one has flaws, it supersedes only those that have them too, and the newest better one the rest.
     Future-dated snapshots are ignored: each would count as the newest, although later snapshots have more data.
     """
     present = with_manifests(directory, cluster_name)
     present = retention.without_namesakes(present, present[-1].uid) if present else []
     newest, gone = _behind(present, present, rules)
-    if newest and newest.unproven:
-        gone += _behind([entry for entry in present if not entry.unproven], present, rules)[1]
+    if newest and newest.flaws:
+        gone += _behind([entry for entry in present if entry.flaws < newest.flaws], present, rules)[1]
     return sorted(dict.fromkeys(gone), key=lambda found: found[0].taken_at)
 
 

@@ -19,7 +19,7 @@ from .._core import files
 from .._core.errors import KubeopsError
 from .._core.module_call import Call
 from .._core.runner import Runner
-from .._etcd import argspec, sealed, snapshot, snapshot_store, stored_snapshot
+from .._etcd import argspec, retention, sealed, snapshot, snapshot_store, stored_snapshot
 from .._etcd.ship import export, settings
 from .._etcd.ship.settings import Settings
 from .._operations.rebuild import backup, keys, program, timer
@@ -43,6 +43,13 @@ def _keys_stored(module: Call, wanted: Settings) -> dict[str, Any]:
     with sealed.recipients_in_file(backup.audience(wanted).recipients) as file:
         program.store(found, Runner(module), file)
     return {"changed": bool(found), "kinds": sorted(found)}
+
+
+def _pruned(module: Call, wanted: Settings) -> dict[str, Any]:
+    select = snapshot_store.surplus if module.check_mode else snapshot_store.prune
+    gone = select(wanted["directory"], wanted["cluster_name"], retention.rules(wanted["retention"]))
+    postdated = snapshot_store.dated(wanted["directory"], wanted["cluster_name"])[1]
+    return {"changed": bool(gone), "warnings": [snapshot_store.warning(entry.path) for entry in postdated]}
 
 
 def _taken(module: Call, wanted: Settings) -> dict[str, Any]:
@@ -100,6 +107,7 @@ STATES: dict[str, Callable[[Call, Settings], dict[str, Any]]] = {
     "asked": _asked,
     "listed": lambda _module, wanted: {"has_backup": timer.has_backup(wanted)},
     "keys_stored": _keys_stored,
+    "pruned": _pruned,
     "taken": _taken,
     "uploaded": _uploaded,
     "exported": _exported,
@@ -108,7 +116,7 @@ STATES: dict[str, Callable[[Call, Settings], dict[str, Any]]] = {
     "absent": lambda module, _wanted: timer.remove(Runner(module), check=module.check_mode),
 }
 # In check mode, the other states do nothing.
-PREDICTED = ("asked", "listed", "present", "absent")
+PREDICTED = ("asked", "listed", "pruned", "present", "absent")
 OPTIONS: dict[str, Any] = {
     "state": {"type": "str", "choices": list(STATES), "required": True},
     # Not no_log: ansible-core 2.22 would mask every path in all later output. PrivateModule hides it by its name.
@@ -122,10 +130,15 @@ OPTIONS: dict[str, Any] = {
 
 def run(module: Call) -> dict[str, Any]:
     """Complete the settings with those of this host's timer, and act."""
-    params = module.params
-    wanted = settings.merged(params["options"], settings.installed(files.read_text), params["kept"])
+    params, present = module.params, settings.installed(files.read_text)
+    wanted = settings.merged(params["options"], present, params["kept"])
+    unsigned = wanted.pop("unsigned", False)
     for target in wanted.get("targets", ()):
         module.no_log_values.update(target[name] for name in ("secret_key", "session_token") if target.get(name))
+    if unsigned and params["state"] in ("present", "absent"):
+        settings.refuse_unsigned(_expanded(wanted) if params["state"] == "present" else None, _expanded(present))
+    elif unsigned:
+        wanted = settings.with_timer_retention(wanted, present)
     if module.check_mode and params["state"] not in PREDICTED:
         return {"changed": True}
     return {"changed": False, **STATES[params["state"]](module, _expanded(wanted))}

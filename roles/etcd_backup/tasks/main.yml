@@ -5,8 +5,13 @@
 
 # Unreachable hosts leave the play here, so that another host can take the snapshot. Pruning first frees space if the
 # retention was lowered because the disk is full.
-- name: Remove old snapshots
-  ansible.builtin.import_tasks: retention.yml
+- name: Remove snapshots beyond the retention
+  kubeops.cluster.etcd_backup:
+    state: pruned
+    options: "{{ __etcd_backup_options.options }}"
+    kept: "{{ __etcd_backup_options.kept }}"
+  vars:
+    __etcd_backup_options: "{{ lookup('kubeops.cluster.module_options', 'etcd/etcd_backup.py:pruning') }}"
 
 - name: Backup key
   ansible.builtin.import_tasks: share.yml
@@ -20,10 +25,6 @@
     __etcd_backup_prune: true
   register: __etcd_backup_result
   run_once: true
-
-- name: Remove the snapshots that it replaces
-  ansible.builtin.import_tasks: retention.yml
-  when: inventory_hostname == __etcd_backup_result.host
 
 - name: Timer
   ansible.builtin.import_tasks: timer.yml

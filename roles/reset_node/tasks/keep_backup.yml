@@ -32,6 +32,7 @@
     - name: Copy them to the controller
       ansible.builtin.include_role: {name: kubeops.cluster.etcd_backup, tasks_from: to_controller}
       vars:
-        __etcd_backup_source: "{{ __reset_node_copies.paths[inventory_hostname] }}"
+        __etcd_backup_source: "{{ __reset_node_backup }}"
         __etcd_backup_controller_directory: "{{ __reset_node_copies.directory }}"
-      when: inventory_hostname in __reset_node_copies.paths
+      loop: "{{ __reset_node_copies.paths[inventory_hostname] | default([]) }}"
+      loop_control: {loop_var: __reset_node_backup}

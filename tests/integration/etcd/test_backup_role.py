@@ -37,7 +37,7 @@ echo ready; exec cat
 # There is no systemd: a unit runs as soon as it is enabled.
 SYSTEMCTL = """#!/bin/sh
 case $1 in
-enable) touch /etc/enabled-${2%.service};;
+enable) shift; for unit; do touch /etc/enabled-${unit%.service}; done;;
 show) shift 4; for unit; do
   if [ -e /etc/enabled-${unit%.service} ]; then state="enabled active running"; else state="disabled inactive dead"; fi
   echo ActiveEnterTimestampMonotonic=9000000000000000
@@ -241,6 +241,21 @@ def test_no_job_succeeds_with_copies_whose_only_key_is_on_the_nodes(
     code, said = site.run("main", **in_job)
     assert code == 0 and len([*copies.glob("*.age")]) == 1, said
     assert not Path(in_job["kubeops_output_directory"]).exists()
+
+
+def test_a_run_keeps_what_the_timer_keeps_and_with_approvers_leaves_it_alone(site: Site) -> None:
+    code, said = site.run("timer", external=True, etcd_backup_retention={"hourly": {"count": 48}})
+    assert code == 0, said
+    for __ in range(6):
+        site.timer("e1")
+    before = site.backups("e1")
+    assert len(before) == 7 and json.loads(Path(f"{before[-1]}.json").read_text())["timer_host"] == "e1"
+    code, said = site.run("kubeops.cluster.backup_etcd", external=True)
+    assert code == 0 and {*before} < {*site.backups("e1")}, said
+    lowered = {"etcd_backup_timer": "present", "etcd_backup_retention": {"hourly": {"count": 1}}}
+    code, said = site.run("kubeops.cluster.backup_etcd", external=True, kubeops_approvers="/signers", **lowered)
+    assert code != 0 and "would change retention" in said, said
+    assert len(site.backups("e1")) == len(before) + 2, "the backup was taken, and displaced none"
 
 
 def test_recipients_replace_the_key_of_the_cluster(site: Site) -> None:

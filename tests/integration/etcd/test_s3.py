@@ -22,12 +22,13 @@ import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock, http
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError, Refusal
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Programs, Runner
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import retention
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship import argspec, s3, s3_client
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.check import offsite
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd import etcd_fetch
 
 from tests import ansible_module, s3_server
-from tests.backup_files import backup, controller, fetched, uploaded
+from tests.backup_files import backup, controller, fetched, left_behind, uploaded
 from tests.e2e.cluster import FULL_ONLY
 from tests.embedded_etcd import EtcdCluster
 from tests.integration.etcd import test_unattended
@@ -206,6 +207,21 @@ def test_the_health_check_sees_keys_and_a_truncated_file(server: S3Server, targe
     )
     server.put(f"{target['prefix']}/cp2/{path.name}", b"short")
     assert offsite.look(Runner(Programs()), options)["newest"]["intact_on"] == []
+
+
+def test_the_health_check_finds_the_last_backup_before_a_migration(target: Target, tmp_path: Path) -> None:
+    options = {"targets": [argspec.with_defaults(target)], "cluster_name": "prod"}
+    found = []
+    for day, missing in enumerate([[], [], *[[retention.MIGRATING]] * 3], 1):
+        uploaded(backup(tmp_path, day, size=1, rebuild={"missing": missing}), target, "cp1")
+        found.append((offsite.look(Runner(Programs()), options)["before_migration"] or {}).get("name"))
+    assert found == [None, None, *["etcd-prod-20250102T010000Z-daily.db"] * 3]
+
+
+def test_backups_of_a_node_that_has_left_expire(
+    target: Target, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    left_behind(target, tmp_path, monkeypatch)
 
 
 def test_a_private_ca(server: S3Server, target: Target, tmp_path: Path) -> None:

@@ -27,7 +27,7 @@ from botocore.auth import S3SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
-from tests.backup_files import backup, fetched, uploaded
+from tests.backup_files import backup, fetched, left_behind, uploaded
 from tests.e2e.cluster import FULL_ONLY
 from tests.ports import free_port
 
@@ -106,6 +106,11 @@ def test_over_ssh_complete_and_pruned(sshd: Sshd, tmp_path: Path) -> None:
     assert [path.name for path in arrived] == [path.name for path in kept]
     assert [path.read_bytes() for path in arrived] == [path.read_bytes() for path in kept]
     assert {path.stat().st_mode & 0o777 for path in arrived} == {0o600}
+
+
+@FULL_ONLY
+def test_backups_of_a_node_that_has_left_expire(sshd: Sshd, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    left_behind(sshd.target(tmp_path / "there"), tmp_path, monkeypatch)
 
 
 @pytest.mark.parametrize("name", ['it\'s "a" back\\slash $HOME %h `id` #1 größe ☃ a*[b]? ', "-rf"])

@@ -13,21 +13,26 @@ They are a JSON object with the options of etcd_snapshot and etcd_ship by name, 
     interval, delay: str    of the timer.
 
 A playbook may add prune, lock_timeout, only_member, cluster_recipients and guests, see export.Audience.
+It adds unsigned if the cluster has approvers, but the run has no signed plan.
 """
 
 from __future__ import annotations
 
 import json
 import re
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import suppress
 from typing import Any, Optional
 
+from ..._core.errors import Refusal
+from .. import retention
 from . import unit
+from .argspec import with_defaults
 
 Settings = Mapping[str, Any]
 # Returns a file's text on a host.
 Read = Callable[[str], Optional[str]]
+_PLACE = ("host", "directory", "bucket", "prefix")
 
 
 def lines(text: str | None) -> list[str]:
@@ -54,6 +59,41 @@ def installed(read: Read) -> dict[str, Any]:
 def merged(wanted: Settings, present: Settings, kept: Collection[str]) -> dict[str, Any]:
     """kept: the settings that this run has no variable for. The timer may have got them from extra variables."""
     return {**wanted, **{name: present[name] for name in kept if name in present and name in wanted}}
+
+
+def with_timer_retention(wanted: Settings, present: Settings) -> dict[str, Any]:
+    """The settings of an unsigned run, which keeps at least what the timer keeps, also on each of its targets."""
+
+    def by_place(settings: Settings) -> Iterator[tuple[tuple[Any, ...], dict[str, Any]]]:
+        for target in map(with_defaults, settings.get("targets", ())):
+            rules = target["retention"] if retention.rules(target["retention"]) else settings["retention"]
+            yield tuple(target[name] for name in _PLACE), {**target, "retention": rules}
+
+    if "retention" not in wanted or "retention" not in present:
+        return dict(wanted)
+    known = dict(by_place(present))
+    targets = [
+        {**target, "retention": retention.longer(target["retention"], known.get(place, target)["retention"])}
+        for place, target in by_place(wanted)
+    ]
+    return {**wanted, "targets": targets, "retention": retention.longer(wanted["retention"], present["retention"])}
+
+
+def refuse_unsigned(wanted: Settings | None, present: Settings) -> None:
+    """An unsigned run may install a timer and update its program, but not change it. wanted: None removes it."""
+
+    def value(settings: Settings, name: str) -> Any:
+        return [*map(with_defaults, settings[name])] if name == "targets" else settings[name]
+
+    compared = sorted({*(wanted or ())} & {*present} - {"endpoints"})  # members come and go
+    changed = [name for name in compared if value(wanted or {}, name) != value(present, name)]
+    if changed or (present and wanted is None):
+        raise Refusal(
+            "with approvers, only a signed plan changes or removes the backup timer",
+            f"this run would change {', '.join(changed)}" if changed else "etcd_backup_timer is absent",
+            "run create_cluster with these variables and a signed plan",
+            rule="approval.timer",
+        )
 
 
 def needs_cluster_key(settings: Settings) -> bool:

@@ -6,7 +6,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
+from datetime import timedelta
 from pathlib import Path
 from typing import Any, Protocol
 
@@ -14,11 +16,17 @@ from ..._core import clock, files
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
 from .. import retention, snapshot, snapshot_store
+from . import catalog
 from .proxy import Proxy
 from .s3 import Bucket
 from .s3_client import Client
 from .sftp import Account
 from .sigv4 import Credentials
+
+# A host that has uploaded nothing for this long no longer prunes its own directory.
+ABANDONED = timedelta(days=7)
+# How many of a cluster's newest snapshots on a target no other host removes.
+LAST = 3
 
 
 class Target(Protocol):
@@ -46,10 +54,11 @@ class Target(Protocol):
 
 @dataclass(frozen=True)
 class Place:
-    """A target with its retention."""
+    """A target with its retention. parent: has the directories of all hosts, if the target is one of those."""
 
     target: Target
     rules: Mapping[str, retention.Rule]
+    parent: catalog.Folder | None = None
 
 
 def places(
@@ -62,13 +71,14 @@ def places(
     """Build the targets from a list of options (see ``argspec.TARGETS``).
 
     defaults: retention for targets without their own. host: subdirectory to use on each target, so that hosts never
-    prune each other's snapshots; empty for none. proxy: by default, that of the environment.
+    count each other's snapshots; empty for none. proxy: by default, that of the environment.
     """
     # Ansible fills an omitted retention with classes that have no rule.
     return [
         Place(
             target_of(entry, host, runner, proxy or Proxy.of({})),
             retention.rules(entry["retention"]) or retention.rules(defaults),
+            target_of(entry, "", runner, proxy or Proxy.of({})) if host else None,
         )
         for entry in entries
     ]
@@ -140,11 +150,37 @@ def _ship_to(path: str, place: Place, local: Path) -> dict[str, Any]:
             seen=", ".join(sorted(stayed)),
             fix="allow the account to delete files there, or give the target a retention that keeps them",
         )
+    with suppress(KubeopsError):  # the account may have access to this host's directory alone
+        _expire_abandoned(path, place)
     return {
         "target": target.label,
         "pruned": [{"path": entry.path, "reason": reason} for entry, reason in surplus],
         "seconds": round(clock.monotonic() - started, 1),
     }
+
+
+def _expire_abandoned(path: str, place: Place) -> None:
+    """Apply the maximum age of the uploaded snapshot's class to the directories of hosts that have left the cluster.
+
+    Only what a host's timer has put there is removed: other directories may be another target, or somebody's archive.
+    """
+    own = next(iter(snapshot_store.named([path])), None)
+    days = own and place.rules.get(own.schedule, retention.Rule()).days
+    if own is None or days is None or place.parent is None:
+        return
+    found, now = catalog.read([place.parent], own.cluster_name), clock.now()
+    dated = [entry for entry in found.entries if entry.taken_at <= own.taken_at]
+    active = {copy.label for entry in found.entries if now - entry.taken_at < ABANDONED for copy in found.copies[entry]}
+    newest = snapshot.read_manifest(path) or {}
+    for entry in dated[:-LAST]:
+        folders = [folder for folder in found.copies[entry] if folder.label not in {*active, place.target.label}]
+        if folders and entry.schedule == own.schedule and now - entry.taken_at > timedelta(days=days):
+            manifest = found.manifest(entry)
+            host = manifest.get("timer_host") or manifest.get("member", {}).get("name")
+            for folder in folders if retention.supersedes(newest, manifest) else ():
+                if folder.label == f"{place.parent.label}/{host}":
+                    folder.remove(entry.path)
+                    folder.remove(entry.path + snapshot.MANIFEST_SUFFIX)
 
 
 def _expect_successor(

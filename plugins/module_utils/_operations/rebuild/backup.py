@@ -100,6 +100,7 @@ def _take(gateway: Gateway, chosen: choice.Choice, settings: Settings, runner: R
             for_readers = settings["encryption"] == "age" and not own_file
             return {
                 **keys.complete(runner, for_keys, source, manifest),
+                **({"timer_host": settings["host"]} if settings["host"] else {}),
                 "cluster_key": readers.cluster_key and (seals or for_readers),
                 "stored": {"recipients": sorted(readers.recipients)} if for_readers else {},
             }

@@ -19,7 +19,7 @@ from typing import Any
 from ..._core import files, paths
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
-from ..._etcd import access, sealed
+from ..._etcd import access, retention, sealed
 from ..._etcd.gateway import Gateway
 from ..._etcd.sealed import CONTROL_PLANE, ETCD, Files
 from ..._etcd.ship import settings, unit
@@ -118,7 +118,7 @@ def _fields(runner: Runner, recipients_file: str, gateway: Gateway, manifest: Ma
     configuration = stored.text(gateway.get, stored.CLUSTER)
     missing = list(needs.missing(main, configuration, stored.authorities(gateway.get), used))
     if gateway.get(stored.MIGRATION):
-        missing.append("it was taken in the middle of a migration of the pod network")
+        missing.append(retention.MIGRATING)
     if recipients_file and any(record["recipients"] != _recipients(recipients_file) for record in records.values()):
         missing.append("another host has encrypted its keys for other recipients")
     part = {

@@ -168,13 +168,29 @@ def timer_state(host: Host) -> str:
     return "unchanged" if on_request and not host.in_inventory("etcd_backup_timer") else state
 
 
+def unsigned(host: Host) -> dict[str, bool]:
+    """The setting with which a run without a signed plan cannot lower the timer's protection."""
+    return {"unsigned": True} if host.get("kubeops_approvers") else {}
+
+
+def pruning(host: Host) -> dict[str, Any]:
+    """Options of etcd_backup to remove this host's old backups."""
+    try:
+        rules = etcd_backup_settings({"retention": host["etcd_backup_retention"], "targets": []})["retention"]
+    except AnsibleFilterError as error:
+        raise Refusal("The backup settings are invalid", str(error), "correct them (docs/etcd.md)") from error
+    place = {"directory": host["etcd_backup_directory"], "cluster_name": host["etcd_backup_cluster_name"]}
+    return {"options": {**place, "retention": rules, **unsigned(host)}, "kept": kept(host, ["retention"])}
+
+
 def timer(host: Host, *, shared: Result | None = None) -> dict[str, Any] | None:
     """Options of etcd_backup for the timer. shared: see etcd_backup_share.share; None for the plan."""
     state = timer_state(host)
     if state == "unchanged" or host.name not in unique(host.group("control_plane"), host.group("etcd")):
         return None
+    guard = unsigned(host) if host.get("__etcd_backup_timer_on_request") else {}
     if state == "absent":
-        return {"state": state}
+        return {"state": state, "options": guard}
     try:
         wanted = settings(host, shared["installed"] if shared else {})
     except Refusal as error:
@@ -183,7 +199,7 @@ def timer(host: Host, *, shared: Result | None = None) -> dict[str, Any] | None:
         raise ValueError(error.what) from error  # the plan then runs the role, which names the variable
     return {
         "state": state,
-        "options": wanted,
+        "options": {**wanted, **guard},
         "kept": kept(host, VARIABLES),
         "program_version": node_program.digest(MODULE_UTILS),
         "program_content": node_program.encoded(MODULE_UTILS, "_operations.rebuild.program") if shared else "",
@@ -230,10 +246,11 @@ def refuse(host: Host) -> None:
         )
     if directory and not host.get("__etcd_backup_for_timer"):
         warn_if_lost(directory)
-    own_key = given or host["etcd_backup_encryption_file"]
-    uploads = timer_state(host) == "present" and targets(host)
+    # The backups of an external etcd have the control plane's keys only in encrypted form.
+    needs_key = etcd.external(host) or (targets(host) and not host["etcd_backup_encryption_file"])
+    unsaved = timer_state(host) == "present" and not given and needs_key and backup_key.is_lost(host)
     # For an existing cluster, only its nodes know whether another controller has saved the key.
-    if uploads and not own_key and backup_key.is_lost(host) and protection.is_new_cluster(host):
+    if unsaved and protection.is_new_cluster(host):
         raise backup_key.unsaved(host)
 
 

@@ -223,6 +223,7 @@ def _share(nodes: ControlPlanes, host: Host) -> dict[str, Any]:
         "installed": installed,
         "etcd_ca_hosts": [name for name, found in seen.items() if "etcd_ca" in found.traits],
         "without_age": [name for name in seen if (recipients or needs_key) and not tools & {*seen[name].traits}],
+        "retention": {name: found.timer.get("retention") for name, found in seen.items()},
         "timer_has_targets": bool(of_peer.get("targets")),
         "recipients": recipients,
         "unsaved": str(backup_key.unsaved(host)) if unsaved else "",
@@ -235,6 +236,7 @@ def share(nodes: ControlPlanes, host: Host, _options: Result) -> Result:
     """Generate the cluster's backup key if one is needed, and copy what hosts lack from their peers.
 
     recipients: the user's. unsaved: the error for copies whose only key is on the nodes; empty if there is none.
+    retention: that of each host's timer.
     """
     if host.get("__etcd_backup_for_timer") and etcd_backup.timer_state(host) != "present":
         return NOTHING

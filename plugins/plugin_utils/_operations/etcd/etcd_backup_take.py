@@ -25,7 +25,7 @@ from ..._run.control_plane import ControlPlanes
 from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
 from ..._run.step import Steps, procedure
-from . import etcd, etcd_backup
+from . import etcd, etcd_backup, rescued_copies
 from .etcd_backup import ROLE, VARIABLES
 from .etcd_backup_settings import etcd_backup_settings
 from .etcd_backup_share import MODULE
@@ -94,6 +94,7 @@ def _arguments(host: Host, name: str, shared: Result, **changes: Any) -> dict[st
         "lock_timeout": int(host["__etcd_backup_lock_timeout"]),
         "member": "",
         "host": "",
+        **etcd_backup.unsigned(host),
         **changes,
     }
     kept = etcd_backup.kept(other, PROTECTING) + (["targets"] if etcd_backup.targets(other) is None else [])
@@ -163,6 +164,16 @@ def _fetch(nodes: ControlPlanes, name: str, path: str, directory: Path, shared: 
     return target
 
 
+def controller_retention(host: Host, of_timer: Result | None) -> Result:
+    """Without a variable of its own, the controller keeps as much as the nodes."""
+    name = "etcd_backup_controller_retention"
+    rules: Result = etcd_backup_settings({"retention": host[name], "targets": []})["retention"]
+    follows = not host.in_inventory(name) and host[name] == host["etcd_backup_retention"]
+    if follows and of_timer and (etcd_backup.kept(host, ["retention"]) or etcd_backup.unsigned(host)):
+        return retention.longer(rules, of_timer)
+    return rules
+
+
 def _finish(nodes: ControlPlanes, host: Host, backup: Backup, shared: Result) -> Result:
     """Copy the backup to the controller, and describe it."""
     if not backup["snapshot"]:
@@ -174,13 +185,13 @@ def _finish(nodes: ControlPlanes, host: Host, backup: Backup, shared: Result) ->
         try:
             backup["file"] = _fetch(nodes, backup["host"], backup["snapshot"], directory, shared)
             if _prunes(host, shared):
-                rules = etcd_backup_settings({"retention": host["etcd_backup_controller_retention"], "targets": []})
-                snapshot_store.prune(
-                    str(directory), host["etcd_backup_cluster_name"], retention.rules(rules["retention"])
-                )
+                rules = controller_retention(host, shared["retention"].get(backup["host"]))
+                snapshot_store.prune(str(directory), host["etcd_backup_cluster_name"], retention.rules(rules))
             backup["on_controller"] = snapshot_store.listed(str(directory))
         except KubeopsError as error:
             backup["failures"].append(str(error))
+    if _prunes(host, shared):
+        rescued_copies.expire(host, backup["manifest"])
     if shared["unsaved"] and (backup["shipped"] or backup["file"]):
         backup["failures"].append(shared["unsaved"])
     backup["line"] = status.line(backup["snapshot"], backup["manifest"], len(backup["shipped"]))

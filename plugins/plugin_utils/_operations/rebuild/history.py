@@ -23,7 +23,7 @@ from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
 from ..._run.output_path import output_path
 from ..._run.step import SHOWN
-from ..etcd import etcd_fetch
+from ..etcd import etcd_fetch, rescued_copies
 from ..etcd.etcd_newer_snapshots import etcd_newer_snapshots
 
 NONE: Result = MappingProxyType({"snapshot": "", "traits": {}})
@@ -128,4 +128,6 @@ def backup_due(host: Host, *, described: PerHost) -> dict[str, Any]:
     due = bool(reason) and not any(one["rotating"] for one in seen)
     if seen:
         etcd_fetch.remove_old_downloads(host, str(host.get("etcd_backup_cluster_name")))
+    if manifests:
+        rescued_copies.expire(host, manifests[-1])
     return {"due": due, SHOWN: [f"A backup is due: the newest {reason}."] if due else []}

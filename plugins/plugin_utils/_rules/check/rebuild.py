@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
@@ -56,13 +57,19 @@ def _judged(seen: Seen, limits: Limits) -> Check:
         rule, flaw = next(filter(None, (_flaw(copy, seen) for copy in copies)), ("missing", ""))
         message = f"the newest backup ({copies[0].place}) {flaw}" if copies else "there is no backup"
         return _warning(rule, "no", message, _again(seen))
-    if seen.migration and seen.migration.network:
-        return Check(NAME, TITLE, "only from a backup that is older than the unfinished migration, so keep one")
     newest = usable[0]
     age = f"the newest backup is {newest.hours:g} hours old ({newest.place})"
+    if _is_migrating(seen):
+        found = _after_a_loss(copies, age, seen, replace(limits, backup_hours=math.inf))
+        summary = f"{found.summary}. Only a backup that is older than the unfinished migration can rebuild, so keep one"
+        return replace(found, summary=summary, unread=unread)
     if newest.hours > limits.backup_hours:
         return _warning("old", "yes", age, _again(seen))
     return replace(_after_a_loss(copies, age, seen, limits), unread=unread)
+
+
+def _is_migrating(seen: Seen) -> bool:
+    return bool(seen.migration and seen.migration.network)
 
 
 def _after_a_loss(copies: Sequence[Copy], age: str, seen: Seen, limits: Limits) -> Check:
@@ -87,6 +94,7 @@ def _after_a_loss(copies: Sequence[Copy], age: str, seen: Seen, limits: Limits) 
         rule, message = "on_nodes", "all copies are on the cluster's own machines"
         copy = seen.commands.playbook("backup_etcd", etcd_backup_controller_directory=DIRECTORY)
         fix = _again(seen) if "targets" in seen.backup_settings else f"set etcd_backup_targets, or run {copy}"
+    fix = f"finish the migration, then: {fix}" if _is_migrating(seen) else fix
     if {"targets", "production"} & {*seen.backup_settings}:
         return _warning(rule, "yes", f"{age}, but {message}", fix)
     return Check(NAME, TITLE, f"yes: {age}, but {message}. Fix: {fix}")
@@ -99,7 +107,7 @@ def _copies(seen: Seen) -> Iterator[Copy]:
             yield Copy(
                 host or CONTROLLER, not host, row["age_seconds"], row["complete"], row["proven"], row.get("rebuild")
             )
-    if newest := _targets(seen).get("newest"):
+    for newest in filter(None, map(_targets(seen).get, ("newest", "before_migration"))):
         place = next(iter(newest["intact_on"]), newest["name"])
         yield Copy(place, True, newest["age_seconds"], bool(newest["intact_on"]), newest["proven"], newest["rebuild"])
 

@@ -3,10 +3,11 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
 from datetime import datetime, timedelta, timezone
+from typing import Any
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import retention
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.retention import Entry, Rule, is_postdated, surplus
 
 NOW = datetime(2026, 11, 21, tzinfo=timezone.utc)
@@ -17,6 +18,13 @@ def daily(days: int) -> Entry:
     return Entry(f"daily-{days}", "daily", NOW - timedelta(days=days), "prod")
 
 
+MANIFESTS: dict[str, dict[str, Any]] = {
+    "P": {"rebuild": {"missing": []}},
+    "u": {"rebuild": {"missing": []}, "proof": None},
+    "k": {},
+    "i": {"rebuild": {"missing": ["no ca.key"]}},
+    "m": {"rebuild": {"missing": [retention.MIGRATING]}},
+}
 ENTRIES = [daily(days) for days in range(5)]
 WEEKLY = Entry("weekly", "weekly", NOW - timedelta(days=90), "prod")
 
@@ -42,7 +50,7 @@ def test_only_what_is_older_than_the_newest_verified_goes(
     assert all(reason for __, reason in found)
 
 
-# Newest first, one a day; P was tested and u was not. verified: the index of the one that was just checked.
+# Newest first, one a day; see MANIFESTS. verified: the index of the one that was just checked.
 @pytest.mark.parametrize(
     ("row", "rule", "verified", "gone"),
     [
@@ -59,16 +67,22 @@ def test_only_what_is_older_than_the_newest_verified_goes(
         ("PuuPPu", Rule(count=2), 0, [5, 4, 2]),
         ("PuPuPu", Rule(count=3), 0, [5, 3]),
         ("uPPP", Rule(count=3), 1, []),
+        # Nor does one that cannot rebuild the cluster displace one that can, with or without keys from elsewhere.
+        ("mmmPP", Rule(count=2), 0, [2]),
+        ("mmmPP", Rule(days=1), 0, [2]),
+        ("mmmii", Rule(count=2), 0, [2]),
+        ("ikiPP", Rule(count=2), 0, [2]),
+        ("PPmikP", Rule(count=2), 0, [5, 4, 3, 2]),
     ],
 )
 def test_unproven_ones_are_bounded_and_take_nobodys_place(row: str, rule: Rule, verified: int, gone: list[int]) -> None:
-    entries = [replace(daily(days), unproven=kind == "u") for days, kind in enumerate(row)]
+    entries = [daily(days).with_manifest(MANIFESTS[kind]) for days, kind in enumerate(row)]
     found = surplus(entries, {"daily": rule}, NOW, entries[verified])
     assert [entries.index(entry) for entry, __ in found] == gone
 
 
 def test_unproven_ones_of_each_class_are_counted_by_its_own_rule() -> None:
-    unproven = [replace(entry, unproven=True) for entry in [*ENTRIES, WEEKLY]]
+    unproven = [entry.with_manifest(MANIFESTS["u"]) for entry in [*ENTRIES, WEEKLY]]
     found = surplus(unproven, {"daily": Rule(count=4), "weekly": Rule(count=1)}, NOW, unproven[0])
     assert [entry.path for entry, __ in found] == ["daily-4"]
 

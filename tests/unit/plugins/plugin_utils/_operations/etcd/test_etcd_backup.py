@@ -224,3 +224,22 @@ def test_members_have_the_names_and_addresses_that_kubespray_gave_them() -> None
     assert endpoints == ["https://192.0.2.1:2379", "https://192.0.2.2:2379"]
     choice = {"member": {"name": "etcd2"}, "leader": "etcd1", "quorum_lost": False, "voters": 2}
     assert etcd_backup.taker(here, asked=dict.fromkeys(installed, choice), installed=installed) == "cp2"
+
+
+@pytest.mark.parametrize(
+    ("state", "given", "message"),
+    [
+        ("absent", {}, "only they have the key"),
+        ("absent", {"etcd_backup_encryption_file": "/phrase"}, "only they have the key"),
+        ("absent", {"etcd_backup_recipients": ["ssh-ed25519 AAAA"]}, ""),
+        ("absent", {"etcd_backup_timer": "absent"}, ""),
+        ("complete", {}, ""),
+    ],
+)
+def test_a_new_cluster_with_external_etcd_needs_its_key_even_without_a_target(
+    monkeypatch: pytest.MonkeyPatch, state: str, given: dict[str, Any], message: str
+) -> None:
+    monkeypatch.setenv("AWX_ISOLATED_DATA_DIR", "/runner/artifacts/7")
+    facts = {"ansible_facts": {"kubeops_node": stamped({"kubernetes": {"state": state}})}}
+    with refused(message):
+        etcd_backup.refuse(seen_by(ROLE, {"cp1": facts, "e1": {}}, kubeops_output_directory="/runner/output", **given))

@@ -4,8 +4,10 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 from datetime import datetime, timezone
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -22,12 +24,12 @@ UPLOADED = {**GOOD, "name": "a.db", "intact_on": ["s3://b"]}
 OWN_KEY = {**KEYS, "cluster_keys": ["age1ours"]}
 
 
-def judged(*settings: str, controller: dict[str, Any] | None = None, **node: Any) -> Check:
+def judged(*settings: str, controller: dict[str, Any] | None = None, migration: Any = None, **node: Any) -> Check:
     healthy = {"backups": [GOOD], "kubernetes_cas": ["ca"], "traits": TRAITS, "backup_timer": "running", "notes": {}}
     nodes = {"cp1": {**healthy, **node}, "w1": {"backup_timer": "missing", "notes": {}}}
     now = datetime(2026, 1, 1, tzinfo=timezone.utc)
     seen = Seen(now, nodes=nodes, etcd_hosts=["cp1"], backup_settings=settings, controller=controller or {})
-    return rebuild.check(seen, Limits())
+    return rebuild.check(replace(seen, migration=migration), Limits())
 
 
 def with_keys(**keys: Any) -> dict[str, Any]:
@@ -71,6 +73,20 @@ def test_backups_on_the_nodes(found: list[dict[str, Any]], status: str, words: s
 )
 def test_backups_on_targets(newest: Any, failed: list[str], keys: list[str], status: str, words: str) -> None:
     check = judged("targets", controller={"keys": keys}, offsite={"newest": newest, "failed": failed})
+    assert check.status == status and words in check.summary
+
+
+@pytest.mark.parametrize(
+    ("before", "status", "words"),
+    [
+        ({**UPLOADED, **OLD}, "ok", "off-site backup is 49 hours old (s3://b). Only a backup that is older"),
+        ({**UPLOADED, **OLD, "rebuild": OWN_KEY}, "warning", "only known key"),
+        (None, "warning", "off-site backup (s3://b) is incomplete"),
+    ],
+)
+def test_a_migration_waives_only_the_age(before: Any, status: str, words: str) -> None:
+    offsite = {"newest": {**UPLOADED, **with_keys(missing=["migration"])}, "before_migration": before, "failed": []}
+    check = judged("targets", migration=SimpleNamespace(network=True), backups=[OLD], offsite=offsite)
     assert check.status == status and words in check.summary
 
 
