@@ -37,7 +37,8 @@ def longer(first: Mapping[str, Any], second: Mapping[str, Any]) -> dict[str, Any
     """Return the options of a retention that keeps whatever one of these two keeps."""
     found: dict[str, Any] = {}
     for name in CLASSES:
-        limits = {key: [(given.get(name) or {}).get(key) for given in (first, second)] for key in ("count", "days")}
+        both_rules = [given.get(name) or {} for given in (first, second)]
+        limits: dict[str, list[Any]] = {key: [rule.get(key) for rule in both_rules] for key in ("count", "days")}
         found[name] = {key: None if None in both else max(both) for key, both in limits.items()}
     return found
 

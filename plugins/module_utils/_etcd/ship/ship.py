@@ -165,7 +165,7 @@ def _expire_abandoned(path: str, place: Place) -> None:
     Only what a host's timer has put there is removed: other directories may be another target, or somebody's archive.
     """
     own = next(iter(snapshot_store.named([path])), None)
-    days = own and place.rules.get(own.schedule, retention.Rule()).days
+    days = place.rules.get(own.schedule, retention.Rule()).days if own else None
     if own is None or days is None or place.parent is None:
         return
     found, now = catalog.read([place.parent], own.cluster_name), clock.now()
