@@ -40,7 +40,7 @@
       vars:
         playbook_contacts: [kubeops_new_nodes]
 
-    - name: Nothing to add
+    - name: Result - nothing to add
       ansible.builtin.debug:
         msg: All hosts in the inventory have already joined the cluster.
       run_once: true

@@ -51,6 +51,6 @@
   post_tasks:
     - name: List the unreachable hosts
       ansible.builtin.debug:
-        msg: "Unreachable hosts that were skipped: {{ ansible_play_hosts_all | reject('in', ansible_play_hosts) | join(', ') }}"
+        msg: "WARNING: Unreachable hosts that were skipped: {{ ansible_play_hosts_all | reject('in', ansible_play_hosts) | join(', ') }}"
       run_once: true
       when: ansible_play_hosts_all | reject('in', ansible_play_hosts) | list | length > 0

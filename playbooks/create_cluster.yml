@@ -311,13 +311,6 @@
     - name: Save the admin kubeconfig
       ansible.builtin.import_role: {name: kubeops.cluster.control_plane, tasks_from: kubeconfig}
 
-- name: Warnings - repeat the preflight warnings
-  hosts: "{{ ['control_plane', 'workers', 'windows_workers'] | kubeops.cluster.hosts_due('always') }}"
-  gather_facts: false
-  tasks:
-    - name: Warnings
-      ansible.builtin.import_role: {name: kubeops.cluster.preflight, tasks_from: reminder}
-
 - name: Old copies - remove expired copies of replaced files, keys and etcd data
   hosts: "{{ ['control_plane', 'workers', 'etcd'] | kubeops.cluster.hosts_due('if_host_changes') }}"
   gather_facts: false

@@ -105,7 +105,7 @@
       register: __encrypt_secrets_result
       run_once: true
 
-    - name: Show the keys
+    - name: Result - show the keys
       ansible.builtin.debug:
         msg: "{{ __encrypt_secrets_result.lines }}"
       run_once: true
@@ -120,7 +120,7 @@
   hosts: control_plane
   gather_facts: false
   tasks:
-    - name: Name the older backups and copies
+    - name: Result - name the older backups and copies
       ansible.builtin.debug:
         msg: "{{ __encrypt_secrets_result.clear_text }}"
       run_once: true

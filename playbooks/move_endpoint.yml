@@ -180,7 +180,7 @@
       run_once: true
       register: __endpoint_end
 
-    - name: List the remaining manual steps
+    - name: Result - list the remaining manual steps
       ansible.builtin.debug:
         msg: "{{ __endpoint_end.line }}"
       run_once: true

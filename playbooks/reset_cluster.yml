@@ -103,7 +103,7 @@
       ansible.builtin.include_role:
         name: kubeops.cluster.reset_node
 
-    - name: List the machines that were not reset, and print the command that rebuilds the cluster
+    - name: Result - list the machines that were not reset, and print the command that rebuilds the cluster
       kubeops.cluster.role_plan:
         function: nodes/reset.py:summary
         per_host: {saved: __reset_saved}

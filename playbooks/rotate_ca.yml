@@ -122,6 +122,15 @@
       ansible.builtin.import_role: *stage
       vars: {rotate_ca_stage: finished}
 
+    - name: Result - name the stage that the rotation has reached
+      ansible.builtin.debug:
+        msg: >-
+          {{ ('The rotation of ' ~ __rotate_ca_started.authorities | join(', ')
+              ~ (' would run up to' if ansible_check_mode else ' has reached') ~ ' the stage '
+              ~ rotate_ca_until | default('finished') ~ '.')
+             if __rotate_ca_started.authorities else 'Nothing to do: no CA is due for rotation.' }}
+      run_once: true
+
 - name: Unlock
   ansible.builtin.import_playbook: common/unlock.yml
 

@@ -417,7 +417,7 @@
   hosts: *control_planes
   gather_facts: false
   tasks:
-    - name: List the remaining manual steps
+    - name: Result - list the remaining manual steps
       kubeops.cluster.role_plan: {function: "adopt/take_over.py:summary"}
       run_once: true
 

@@ -16,8 +16,8 @@ description:
     with their hosts, and the reports of tasks, such as the tables of C(check_certificates).
   - In a terminal, the last line shows which hosts are running which task, and for how long. In AWX, in CI or in a file,
     this is printed as a separate line after 30 seconds without output.
-  - A failure is printed in full, with all affected hosts. At the end, each warning is repeated in one line, and the
-    first failure is printed last.
+  - A failure is printed in full, with all affected hosts. The run ends with its warnings, and with its result or the
+    first failures.
   - Tasks that change nothing are hidden. With C(-v), the default callback prints everything, and its options apply.
   - Results of tasks with C(no_log) are hidden.
   - The callback P(kubeops.cluster.stage_timer#callback) adds how long each play took.
@@ -35,7 +35,7 @@ from copy import deepcopy
 from functools import wraps
 from typing import Any
 
-from ansible import constants, context
+from ansible import constants
 from ansible.plugins.callback.default import CallbackModule as DefaultCallback
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._ansible import events
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._ansible.events import is_handled, part, task_id
@@ -45,6 +45,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.progress i
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.progress.event import label, name_of
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.progress.run import Entry, Line
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.progress.screen import Screen
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.result_callback import ResultCallback
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import output
 
 COLLECTION = "kubeops.cluster."
@@ -65,13 +66,12 @@ COLORS = {
     run.FAILED: "COLOR_ERROR",
     run.HANDLED: "COLOR_SKIP",
     run.IGNORED: "COLOR_SKIP",
-    run.SUMMARY: "COLOR_OK",
     run.UNREACHABLE: "COLOR_UNREACHABLE",
 }
 
 
 def unless_verbose(event: Callable[..., None]) -> Callable[..., None]:
-    """With -v the default callback gets the event."""
+    """With -v the default callback gets the event. Otherwise the last screen gets it too."""
 
     @wraps(event)
     def handle(self: CallbackModule, *given: Any, **named: Any) -> None:
@@ -80,6 +80,8 @@ def unless_verbose(event: Callable[..., None]) -> Callable[..., None]:
         else:
             with self.screen.lock:
                 event(self, *given, **named)
+                if event.__name__ in vars(ResultCallback):
+                    getattr(self.ending, event.__name__)(*given, **named)
 
     return handle
 
@@ -94,6 +96,7 @@ class CallbackModule(DefaultCallback):
     def __init__(self) -> None:
         super().__init__()
         self.screen: Screen | None = None
+        self.ending = ResultCallback()
         self._run = run.Run(time.monotonic())
         self._tasks: dict[str, str] = {}
         self._diffs: dict[str, str] = {}
@@ -105,6 +108,7 @@ class CallbackModule(DefaultCallback):
         if self._display.verbosity:
             super().v2_playbook_on_start(playbook)
             return
+        self.ending.v2_playbook_on_start(playbook)
         self.screen = Screen(self._display)
         self.screen.open(self._every_moment)
         atexit.register(self.screen.close)
@@ -175,16 +179,8 @@ class CallbackModule(DefaultCallback):
     @unless_verbose
     def v2_playbook_on_stats(self, stats: Any) -> None:
         self._flush()
-        if self.screen and self.screen.warnings:
-            self.screen.line("\nWarnings of this run:", None)
-            for warning in self.screen.warnings:
-                self.screen.line(text.cut(" ".join(warning.split()), output.columns()), constants.COLOR_WARN)
-        hosts = {host: stats.summarize(host) for host in stats.processed}
-        self._show([self._run.summary(hosts, bool(context.CLIARGS.get("check")), time.monotonic())])
         if self.screen:
             self.screen.close()
-            # Other callbacks print the plan, the report's path and times after this event.
-            atexit.register(self._show, self._run.first_failure())
 
     def _keep(self, items: dict[str, list[Mapping[str, Any]]], result: Any) -> None:
         host, found = part(result, "host").get_name(), part(result, "result")

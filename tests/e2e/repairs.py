@@ -35,8 +35,8 @@ def pasted(cluster: Cluster, line: str, log: Path) -> str:
 
 
 def printed(output: str, label: str) -> list[str]:
-    """The commands after this label."""
-    return re.findall(rf"^   {label}: (.*)$", output, re.MULTILINE)
+    """The commands after this label. The last screen may repeat them."""
+    return re.findall(rf"^   {label}: (.*)$", output.partition("\nRESULT *")[0], re.MULTILINE)
 
 
 def require_new_pod(cluster: Cluster) -> None:
@@ -67,7 +67,7 @@ def end(cluster: Cluster, outage: Outage, directory: Path) -> None:
     diagnose = ["ansible-playbook", "-i", str(cluster.inventory), "kubeops.cluster.diagnose_cluster"]
     line = shlex.join([*diagnose, "-e", f"@{variables}", "-e", f"diagnose_cluster_dest={dest}"])
     output = pasted(cluster, line, directory / "diagnosis.log")
-    shown = output.partition("Show the causes")[2]
+    shown = output.partition("Result - show the causes")[2]
     print(shown.partition("PLAY RECAP")[0])
     assert not re.search(r"changed=[1-9]", output)
     roots = [cause for cause in json.loads(dest.read_text()) if cause["commands"] or cause["inspect"]]

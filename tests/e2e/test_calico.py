@@ -146,7 +146,7 @@ def test_a_live_cluster_gets_the_node_ip_as_a_planned_change(calico: Cluster) ->
     calico.kubectl("cp1", "--namespace kube-system rollout status daemonset calico-node --timeout=600s")
     assert tunnel_address(calico, "w1") == SECOND
 
-    assert "calico-node" in succeeds(calico, "--check").output.rpartition("Plan for")[2]
+    assert "calico-node" in succeeds(calico, "--check").output.rpartition("\nPLAN ")[2]
     succeeds(calico)
     assert [tunnel_address(calico, node) for node in NODES] == [calico.address(node) for node in NODES]
     traffic.verify(calico, NODES)

@@ -115,7 +115,8 @@ def test_the_diagnosis_names_the_loss_and_its_commands_accept_it(cluster: Cluste
     cluster.sh("w1", "rm -f /run/reboot-required")
     run = cluster.run(playbook="diagnose_cluster")
     assert f"w2: the node has lost {RESOURCE} (certain)" in said(run), run.tail()
-    commands = re.findall(r"(?:Inspect|Run): (.*(?:spec.nodeName=w2|annotate node w2).*)", run.output)
+    causes = run.output.partition("PLAY RECAP")[0]
+    commands = re.findall(r"(?:Inspect|Run): (.*(?:spec.nodeName=w2|annotate node w2).*)", causes)
     assert len(commands) == 2, run.tail()
     for command in commands:
         subprocess.run(["bash", "-c", command], cwd=REPO, env=cluster.environment, stdin=subprocess.DEVNULL, check=True)

@@ -105,7 +105,7 @@ def test_a_repair_without_rights_is_predicted_and_runs_once(new_cluster: Cluster
     assert new_cluster.sh("cp2", keys) == foreign
     run = new_cluster.run(playbook="repair_cluster")
     assert run.rc == 0 and new_cluster.sh("cp2", keys) == shared, run.tail()
-    assert "Show what is still wrong" in run.output and "Show what is still wrong" not in check.output
+    assert "show what is still wrong" in run.output and "show what is still wrong" not in check.output
     assert Trial(runner.access, runner.units, "").passes(60)
     again = new_cluster.run(playbook="repair_cluster")
     assert (again.rc, again.changed_hosts) == (0, {}), again.tail()

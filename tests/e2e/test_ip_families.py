@@ -78,7 +78,7 @@ def test_a_live_cluster_gets_the_node_ip_as_a_planned_change(family: Cluster) ->
     assert tunnel_addresses(family)["w1"] == decoy(family)
 
     planned = family.run("--check")
-    assert planned.rc == 0 and "kube-flannel-ds" in planned.output.rpartition("Plan for")[2], planned.tail()
+    assert planned.rc == 0 and "kube-flannel-ds" in planned.output.rpartition("\nPLAN ")[2], planned.tail()
     family.created()
     family.kubectl("cp1", rollout)
     assert tunnel_addresses(family) == {node: family.address(node) for node in NODES}

@@ -23,7 +23,8 @@ EXPECTED = (HERE / "expected.txt").read_text(encoding="utf-8").partition("\n")[2
 LIVE = re.compile(r"([^\n]*)\n\x1b\[1A\r\x1b\[K")
 COLOR = re.compile(r"\x1b\[[\d;]*m")
 CLOCK = re.compile(r"^ *\d+:\d\d  ", re.MULTILINE)
-TOOK = re.compile(r", \d+ s$", re.MULTILINE)
+# With the stars of the banner, which depend on the width.
+TOOK = re.compile(r", \d+ s$| after \d+ s| \*+$", re.MULTILINE)
 
 
 def run(venv: Path, directory: Path, output: int, *options: str, **environment: str) -> int:
@@ -89,9 +90,7 @@ def test_in_a_terminal(venv: Path, color: str, tmp_path: Path) -> None:
     left = LIVE.sub("", text)
     assert f"\n{color}      cp1: Join as a control plane" in left
     assert bool(COLOR.search(left)) == bool(color)
-    head, __, tail = EXPECTED.rpartition("[WARNING]: Could not match supplied host pattern, ignoring: nobody")
-    cut = "[WARNING]: Could not match supplied host patter..."
-    assert without_times(COLOR.sub("", left)).replace(str(tmp_path), "/tmp") == head + cut + tail
+    assert without_times(COLOR.sub("", left)).replace(str(tmp_path), "/tmp") == EXPECTED
 
 
 @FULL_ONLY

@@ -34,6 +34,11 @@ def restore(display: Any) -> None:
     vars(display).pop("display", None)
 
 
+def warnings_printed(display: Any) -> set[str]:
+    """All warnings so far, as Ansible remembers them to print each once. No callback event announces a warning."""
+    return set(display._warns)
+
+
 def detach() -> None:
     """In a process that a task has forked: stop sending messages to Ansible's main process.
 

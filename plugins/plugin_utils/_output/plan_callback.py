@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
 from ansible import context
@@ -41,9 +42,13 @@ class PlanCallback(CallbackBase):
                 self._display.display(line)
 
     def _keep(self, result: Any) -> None:
-        task = part(result, "task")
-        if task.action == "kubeops.cluster.submit_plan":
-            found = part(result, "result").get("plan")
-            if found:
-                changes = tuple(Change(**change) for change in found["changes"])
-                self._plans.append(document.Document(**{**found, "changes": changes}))
+        if plan := plan_of(part(result, "task"), part(result, "result")):
+            self._plans.append(plan)
+
+
+def plan_of(task: Any, found: Mapping[str, Any]) -> document.Document | None:
+    """The plan in a result of submit_plan."""
+    plan = found.get("plan") if task.action == "kubeops.cluster.submit_plan" else None
+    if not plan:
+        return None
+    return document.Document(**{**plan, "changes": tuple(Change(**change) for change in plan["changes"])})

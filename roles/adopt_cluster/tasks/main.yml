@@ -22,7 +22,7 @@
   run_once: true
   register: __adopt_cluster_result
 
-- name: Show the next step
+- name: Result - show the next step
   ansible.builtin.debug:
     msg: "See what would change: ansible-playbook -i {{ __adopt_cluster_result.dest }} kubeops.cluster.create_cluster --check --diff"
   run_once: true

@@ -11,7 +11,7 @@
   ansible.builtin.set_fact:
     check_certificates_report: "{{ __check_certificates_all.report }}"
 
-- name: Show the certificates, sorted by expiry
+- name: Result - show the certificates, sorted by expiry
   ansible.builtin.debug:
     msg: "{{ __check_certificates_all.lines if check_certificates_format == 'table' else __check_certificates_all.data }}"
 

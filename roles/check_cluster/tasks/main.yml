@@ -95,6 +95,12 @@
   run_once: true
   register: __check_cluster
 
+- name: Result - name the checks that are not ok
+  kubeops.cluster.role_plan:
+    function: health/closing.py:checked
+    inputs: {checks: "{{ __check_cluster.data.checks }}"}
+  run_once: true
+
 - name: Fail if a check reaches check_cluster_fail_on
   ansible.builtin.assert:
     that: __check_cluster.due | length == 0

@@ -20,6 +20,11 @@
   run_once: true
   register: __check_fleet
 
+- name: Result - name the worst status
+  ansible.builtin.debug:
+    msg: "The worst status of any cluster is {{ __check_fleet.status }}."
+  run_once: true
+
 - name: Fail if a cluster reaches check_fleet_fail_on
   ansible.builtin.assert:
     that: __check_fleet.due | length == 0

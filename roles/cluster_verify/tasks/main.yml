@@ -50,3 +50,12 @@
   when:
     - not __cluster_verify.pods or ansible_check_mode
     - __cluster_verify_options | length > 0
+
+- name: Result - say what was verified
+  kubeops.cluster.role_plan:
+    function: health/closing.py:verified
+    inputs:
+      pods: "{{ __cluster_verify.pods }}"
+      awaits_network: "{{ __cluster_verify_cluster.awaits_network | default(false) }}"
+  run_once: true
+  when: not ansible_check_mode

@@ -22,7 +22,7 @@
         inputs: {started: "{{ __cluster_verify_started }}"}
       run_once: true
 
-- name: Fail unless the test has passed
+- name: Result - fail unless the test has passed
   kubeops.cluster.role_plan:
     function: health/pod_test.py:require
     inputs:

@@ -23,7 +23,7 @@
 - name: List the nodes outside this run
   ansible.builtin.debug:
     msg: >-
-      {{ __cni_left_out | join(', ') }} did not take part in this run, and cannot reach pods on newly joined
+      WARNING: {{ __cni_left_out | join(', ') }} did not take part in this run, and cannot reach pods on newly joined
       nodes until a run of create_cluster includes them.
   run_once: true
   when: __cni_left_out | length > 0 and kubeops_joining is not defined

@@ -13,7 +13,7 @@
   # The archive says why a host is missing.
   failed_when: false
 
-- name: Write the archive
+- name: Result - write the archive
   kubeops.cluster.role_plan:
     function: health/archive.py:save
     per_host:

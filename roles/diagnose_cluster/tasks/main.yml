@@ -3,7 +3,7 @@
 - name: Inspect the hosts
   ansible.builtin.import_tasks: inspect.yml
 
-- name: Show the causes
+- name: Result - show the causes
   kubeops.cluster.role_plan:
     function: health/diagnosis.py:conclude
     per_host:

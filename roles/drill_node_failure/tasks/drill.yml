@@ -48,7 +48,7 @@
     - name: Remove the test pods
       kubeops.cluster.recovery_time: {state: absent}
 
-- name: Compare with the targets
+- name: Result - compare with the targets
   kubeops.cluster.role_plan:
     function: health/drill.py:result
     inputs:

@@ -31,7 +31,7 @@
         memory_mib: "{{ drill_restore_memory }}"
       register: __drill_restore_done
 
-    - name: Compare with the targets
+    - name: Result - compare with the targets
       kubeops.cluster.role_plan:
         function: health/drill_restore.py:result
         inputs:

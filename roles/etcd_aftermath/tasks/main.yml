@@ -40,7 +40,7 @@
   register: __etcd_aftermath_left
   run_once: true
 
-- name: List stale nodes and phantom pods
+- name: Result - list stale nodes and phantom pods
   ansible.builtin.debug:
     msg: "{{ __etcd_aftermath_left.line }}"
   run_once: true

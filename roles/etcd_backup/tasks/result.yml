@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Print the backup in one line
+- name: Result - print the backup in one line
   ansible.builtin.debug:
     msg: "{{ __etcd_backup_result.line }}"
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: List the snapshots on the targets
+- name: Result - list the snapshots on the targets
   kubeops.cluster.role_plan: {function: "etcd/etcd_fetch.py:listing"}
   register: __etcd_fetch_listing
   run_once: true

@@ -110,7 +110,7 @@
     __etcd_rescue_snapshot: "{{ hostvars[__etcd_rescue_choice.host].__etcd_backup_copied.file }}"
   when: not ansible_check_mode
 
-- name: Report which host has the newest data
+- name: Result - report which host has the newest data
   ansible.builtin.debug:
     msg: "{{ __etcd_rescue_choice.line }}"
   run_once: true

@@ -141,7 +141,7 @@
     - name: Start etcd, then the API servers
       ansible.builtin.include_tasks: start.yml
 
-    - name: Print the result
+    - name: Result - name the restored snapshot
       ansible.builtin.debug:
         msg: >-
           etcd {{ kubeops_cluster_name | default('kubernetes') }}: restored from {{ etcd_fetch_result.path | basename }}, taken at

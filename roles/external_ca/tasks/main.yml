@@ -18,7 +18,7 @@
   throttle: 1
   when: external_ca_state != 'requested'
 
-- name: List the certificate signing request files
+- name: Result - list the certificate signing request files
   ansible.builtin.debug:
     msg: "{{ __external_ca_result.written }}"
   when: __external_ca_result.written | length > 0

@@ -68,7 +68,7 @@
   ansible.builtin.import_tasks: maintain.yml
   when: __maintain_etcd.locks and not ansible_check_mode
 
-- name: Show the databases
+- name: Result - show the databases
   kubeops.cluster.role_plan:
     function: etcd/maintain_etcd.py:summary
     inputs: {before: "{{ __maintain_etcd_seen }}", after: "{{ __maintain_etcd_cleared }}"}

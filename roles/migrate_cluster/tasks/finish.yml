@@ -3,7 +3,7 @@
 - name: Observe again
   ansible.builtin.import_tasks: observe.yml
 
-- name: Check whether every node has been changed
+- name: Result - check whether every node has been changed
   kubeops.cluster.role_plan:
     function: migration/plan.py:outcome
     inputs: {planned: "{{ __migrate_cluster_plan }}"}

@@ -4,3 +4,7 @@
 - name: Report the result to workflows
   kubeops.cluster.role_plan: {function: "upgrade/upgrade_steps.py:planned"}
   run_once: true
+
+- name: Result - say whether the upgrade may go ahead
+  kubeops.cluster.role_plan: {function: "upgrade/closing.py:planned"}
+  run_once: true

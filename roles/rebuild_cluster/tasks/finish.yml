@@ -38,7 +38,7 @@
     state: absent
   loop: ["{{ __rebuild_cluster_directory }}", /etc/kubeops/rebuild]
 
-- name: Print the result
+- name: Result - name the rebuilt nodes
   ansible.builtin.debug:
     msg: >-
       Rebuilt the control plane on {{ groups['control_plane'] | join(', ') }} from

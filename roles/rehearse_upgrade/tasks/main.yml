@@ -13,7 +13,7 @@
   ansible.builtin.include_tasks: rehearse.yml
   when: inventory_hostname == __rehearse_upgrade.host
 
-- name: Report
+- name: Result - say whether the upgrade would work
   kubeops.cluster.role_plan:
     function: upgrade/rehearsal.py:result
     inputs: {plan: "{{ __rehearse_upgrade }}"}

@@ -76,7 +76,7 @@
   run_once: true
   when: not ansible_check_mode
 
-- name: Print the hosts to delete from the inventory
+- name: Result - print the hosts to delete from the inventory
   ansible.builtin.debug:
     msg: "{{ __remove_node_left.text }}"
   run_once: true

@@ -2,7 +2,7 @@
 ---
 - name: List control planes that --limit excludes
   ansible.builtin.debug:
-    msg: "Not renewed in this run: {{ __renew_certificates_left_out | join(', ') }}"
+    msg: "WARNING: Not renewed in this run: {{ __renew_certificates_left_out | join(', ') }}"
   when:
     - __renew_certificates_left_out | length > 0
     - inventory_hostname == ansible_play_hosts_all | first
@@ -21,7 +21,7 @@
 - name: List kubeconfigs that no control plane has
   ansible.builtin.debug:
     msg: >-
-      Not renewed, because no control plane in this run has these kubeconfigs:
+      WARNING: Not renewed, because no control plane in this run has these kubeconfigs:
       {{ __renew_certificates_end.kubeconfigs | join(', ') }}.
       Fix: correct renew_certificates_kubeconfigs, unless they are on a control plane that --limit excludes.
   when: __renew_certificates_end.kubeconfigs | length > 0

@@ -7,7 +7,7 @@
     # Kubelets, kube-proxy and CoreDNS need up to a minute to reconnect.
     __diagnose_cluster_after_outage: "{{ __repair_cluster.after_outage }}"
 
-- name: Show what is still wrong
+- name: Result - show what is still wrong
   kubeops.cluster.role_plan:
     function: health/repair.py:remaining
     per_host:

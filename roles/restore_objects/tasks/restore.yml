@@ -52,7 +52,7 @@
       register: __restore_objects_restored
       when: restore_objects_dest is falsy
 
-- name: Show the result
+- name: Result - count the restored or exported objects
   kubeops.cluster.role_plan:
     function: objects/restore_objects.py:outcome
     inputs:

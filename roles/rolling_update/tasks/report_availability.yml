@@ -16,7 +16,7 @@
   run_once: true
   register: __rolling_update_clients
 
-- name: Report API availability
+- name: Result - report API availability
   ansible.builtin.debug:
     msg: "{{ __rolling_update_clients.text }}"
   run_once: true

@@ -29,7 +29,7 @@
     options: {result: paused}
   run_once: true
 
-- name: Report the nodes that are left
+- name: Result - report the nodes that are left
   ansible.builtin.debug:
     msg: "{{ __rolling_update_next.closed }} Run the same playbook again then."
   run_once: true

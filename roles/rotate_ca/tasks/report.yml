@@ -14,7 +14,7 @@
   run_once: true
   register: __rotate_ca_clients
 
-- name: Report API availability
+- name: Result - report API availability
   ansible.builtin.debug:
     msg: "{{ __rotate_ca_clients.text }}"
   run_once: true

@@ -62,7 +62,7 @@
   check_mode: "{{ __start_cluster_plan.degraded }}"
   run_once: true
 
-- name: Report the result
+- name: Result - say whether the cluster is running
   kubeops.cluster.role_plan:
     function: power/start_cluster.py:summary
     inputs: {absent: "{{ __start_cluster_machines.absent }}"}

@@ -15,7 +15,7 @@
       ansible.builtin.import_tasks: stop.yml
       when: __stop_cluster_plan.due and not ansible_check_mode
 
-    - name: Say how to start the cluster
+    - name: Result - say how to start the cluster
       kubeops.cluster.role_plan:
         function: power/stop_cluster.py:summary
         inputs: {deadline: "{{ __stop_cluster_plan.deadline }}"}

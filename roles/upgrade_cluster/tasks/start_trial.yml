@@ -40,7 +40,7 @@
   ansible.builtin.include_tasks: roll_back.yml
   when: __upgrade_cluster_trial.cause | length > 0
 
-- name: Report the result of the trial
+- name: Result - report the trial
   kubeops.cluster.role_plan:
     function: upgrade/upgrade_trial.py:conclude
     inputs: {trial: "{{ __upgrade_cluster_trial }}"}

@@ -16,7 +16,7 @@
   # The report names the error.
   failed_when: false
 
-- name: Write the report
+- name: Result - write the report
   kubeops.cluster.role_plan:
     function: windows/windows_verify.py:make_report
     inputs:

@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 from ansible.parsing.vault import VaultLib, VaultSecret
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._output import failure_callback
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._output import failure, last_screen
 
 from tests.benchmarks import scale
 from tests.e2e.cluster import FULL_ONLY
@@ -66,8 +66,8 @@ def test_a_refused_plan_is_printed_once_and_keeps_its_result(tmp_path: Path) -> 
     (error, *__) = (one for one in result["verdicts"] if one["status"] == "error")
     assert (result["failed"], result["msg"], result["rule"]) == (True, result["table"], error["rule"])
     assert printed.count(result["table"].splitlines()[-1]) == 1 and '"verdicts"' not in printed
-    last_screen = "\n".join(printed.splitlines()[-24:])
-    assert all(error["findings"][0][key] in last_screen for key in ("message", "fix"))
+    ending = "\n".join(printed.splitlines()[-24:])
+    assert all(error["findings"][0][key] in ending for key in ("message", "fix"))
 
 
 @pytest.mark.parametrize("hosts", [5, pytest.param(50, marks=FULL_ONLY)])
@@ -90,8 +90,8 @@ def test_only_one_host_reports_a_refusal(
     printed = failed(tmp_path, f"kubeops.cluster.{playbook}").splitlines()
     (result,) = (line for line in printed if line.startswith("fatal:"))
     assert result.count(fix) == in_result and "argument_spec_data" not in result
-    last_screen = "\n".join(printed[-24:])
-    assert cause in last_screen and fix in last_screen
+    ending = "\n".join(printed[-24:])
+    assert cause in ending and fix in ending
 
 
 def test_ansibles_own_validation_is_repeated_without_the_argument_spec(tmp_path: Path) -> None:
@@ -101,18 +101,19 @@ def test_ansibles_own_validation_is_repeated_without_the_argument_spec(tmp_path:
     assert repeated.count("argument 'size'") == 1 and "A long text" not in repeated
 
 
-@pytest.mark.parametrize("later_tasks", [0, 6])
-def test_a_failure_is_repeated_only_if_it_has_left_the_screen(tmp_path: Path, later_tasks: int) -> None:
+def test_a_failed_run_ends_with_the_failure_and_without_a_result(tmp_path: Path) -> None:
     tasks: list[dict[str, Any]] = [
+        {"name": "Result - too early", "debug": {"msg": "All is well."}},
         {"fail": {"msg": "ignored"}, "ignore_errors": True},
         {"block": [{"fail": {"msg": "rescued"}}], "rescue": [{"meta": "noop"}]},
         {
             "block": [{"name": "Check", "fail": {"msg": "It is full. Fix: empty it."}}],
-            "always": [{"debug": {"msg": "cleaning up"}}] * later_tasks,
+            "always": [{"debug": {"msg": "cleaning up"}}],
         },
     ]
-    repeated = output(tmp_path, tasks).partition(BANNER)[2].strip("* \n")
-    assert repeated == ("Check (cp1, cp2)\n  It is full.\n  Fix: empty it." if later_tasks else "")
+    headline, *repeated = output(tmp_path, tasks).partition(BANNER)[2].strip("* \n").splitlines()
+    assert headline.startswith("play failed after ") and headline.endswith(". Failed: cp1, cp2.")
+    assert repeated == ["Check (cp1, cp2)", "  It is full.", "  Fix: empty it."]
 
 
 def test_a_missing_prompt_of_sudo_gets_a_fix(tmp_path: Path) -> None:
@@ -129,11 +130,11 @@ def test_a_forgotten_vault_password_gets_a_fix(tmp_path: Path) -> None:
 def test_the_logs_of_a_failed_kubeadm_are_not_repeated() -> None:
     task = SimpleNamespace(name="Upgrade", action="kubeops.cluster.kubeadm_upgrade")
     found = {"failed": True, "msg": "It failed. Fix: this.", "evidence": {"kubelet_log": ["E0105 " * 200] * 20}}
-    assert list(failure_callback._reasons(task, found)) == [("Upgrade\nIt failed.\nFix: this.", ())]
+    assert list(failure.reasons(task, found)) == [("Upgrade\nIt failed.\nFix: this.", ())]
 
 
 def test_many_and_long_failures_fit_on_one_screen() -> None:
     text = "\n".join(["Join", "the cause", *["a log line"] * 100, "Fix: this"])
-    lines = failure_callback.screen({text: ["w2", "w1"], f"{text}, too": ["w3"]}).splitlines()
-    assert lines[:2] == ["Join (w1, w2)", "  the cause"] and len(lines) <= failure_callback.ROWS
+    lines = "\n".join(last_screen.failures({text: ["w2", "w1"], f"{text}, too": ["w3"]}, 18, 80)).splitlines()
+    assert lines[:2] == ["Join (w1, w2)", "  the cause"] and len(lines) <= 18
     assert lines[-2:] == ["  Fix: this", "See above for 1 more error."]

@@ -49,7 +49,7 @@ def plan(host: Host, *, cluster: Result, seen: PerHost, checked: PerHost) -> dic
         "backup_hosts": _backup_hosts(host, present) if backup and serving else [],
         "driver_namespaces": unique(*(seen[name]["driver_namespaces"] for name in present)),
         "deadline": deadline,
-        SHOWN: list(_warnings(cluster, [seen[name] for name in members])) if due else [],
+        SHOWN: [f"WARNING: {line}" for line in _warnings(cluster, [seen[name] for name in members])] if due else [],
     }
 
 

@@ -11,14 +11,14 @@ from itertools import takewhile
 from typing import NamedTuple
 
 from ....module_utils._core import duration
-from ....module_utils._core.finding import counted, some
+from ....module_utils._core.finding import some
 from ..._run import unreachable
 from . import text
 
 CHANGED, MESSAGE, FAILED, HANDLED, IGNORED, UNREACHABLE = (
     "changed", "message", "failed", "handled", "ignored", "unreachable",
 )  # fmt: skip
-STAGE, SUMMARY, DIFF = "stage", "summary", "diff"
+STAGE, DIFF = "stage", "diff"
 INDENTATION = " " * 6
 BELOW = INDENTATION + "  "
 LEAST_REMARK = 12
@@ -26,7 +26,6 @@ LEAST_REMARK = 12
 GATHER_SECONDS = 3.0
 WORTH_MENTIONING_SECONDS = 5
 SHORT = 80
-MOST_HOSTS = 20
 OUTCOMES = {
     FAILED: "failed",
     HANDLED: "failed, and the playbook handles it",
@@ -72,7 +71,6 @@ class Run:
         self._entries: dict[Entry, dict[str, float]] = {}
         self._gathering_since = now
         self._failures: dict[str, str] = {}
-        self._fatal: dict[Entry, dict[str, float]] = {}
 
     def stage(self, name: str) -> None:
         """A play begins; it is shown once a host has a task in it."""
@@ -113,20 +111,7 @@ class Run:
     def flush(self, columns: int) -> list[Line]:
         """All entries that were not shown yet."""
         entries, self._entries = _together(self._entries), {}
-        for entry, hosts in entries.items():
-            if entry.kind in (FAILED, UNREACHABLE):
-                self._fatal.setdefault(entry, {}).update(hosts)
         return [line for entry, hosts in entries.items() for line in self._lines(entry, hosts, columns)]
-
-    def first_failure(self) -> list[Line]:
-        """Repeat the run's first failure, since later ones often follow from it; empty if nothing failed."""
-        entries = sorted(_together(self._fatal).items(), key=lambda pair: pair[0].kind == UNREACHABLE)
-        if not entries:
-            return []
-        entry, hosts = entries[0]
-        more = f" ({counted(len(entries) - 1, 'other failure')} above)" if entries[1:] else ""
-        head = f"\nReason{more}: {some(text.in_order(hosts))}: {text.harmless(entry.task)}: {OUTCOMES[entry.kind]}"
-        return [Line("\n".join(filter(None, [head, text.indented(entry.text, "  ")])), entry.kind)]
 
     def _lines(self, entry: Entry, hosts: Mapping[str, float], columns: int) -> Iterator[Line]:
         names = text.in_order(hosts)
@@ -167,18 +152,6 @@ class Run:
             if text.width(line + end) <= columns:
                 return line + end
         return text.cut(text.cut(line, max(columns - len(end), 12)) + end, columns)
-
-    def summary(self, hosts: Mapping[str, Mapping[str, int]], check: bool, now: float) -> Line:
-        """The summary line. hosts contains the counts of Ansible's recap."""
-        failed = [host for host, counts in hosts.items() if counts["failures"]]
-        silent = [host for host, counts in hosts.items() if counts["unreachable"]]
-        number = sum(counts["changed"] for counts in hosts.values())
-        outcome = f"{counted(len(hosts), 'host')}, {counted(number, 'change')}{' to make' if check else ''}"
-        groups = (("Failed", failed), ("Unreachable", silent))
-        bad = [f"{about}: {some(text.in_order(names), MOST_HOSTS)}" for about, names in groups if names]
-        summary = ". ".join([*bad, outcome if bad else f"Done: {outcome}"])
-        line = f"{duration.stopwatch(now - self._began):>4}  {summary}"
-        return Line(line, FAILED if bad else SUMMARY)
 
 
 def _together(entries: Mapping[Entry, Mapping[str, float]]) -> dict[Entry, dict[str, float]]:

@@ -13,8 +13,6 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from ansible import constants
-
 from ..._ansible import display as ansible_display
 from ..._run import output
 
@@ -39,7 +37,6 @@ class Screen:
         self._printed_at = time.monotonic()
         self._ended = threading.Event()
         self.lock = ansible_display.lock(display)
-        self.warnings: list[str] = []
 
     def open(self, every_moment: Callable[[], None]) -> None:
         """Redirect all display output through this object."""
@@ -81,9 +78,6 @@ class Screen:
             self._erase()
             self._print(*given, **named)
             self._printed()
-            message, color = given[0] if given else named.get("msg"), given[1] if given[1:] else named.get("color")
-            if color == constants.COLOR_WARN and message not in self.warnings:
-                self.warnings.append(str(message))
 
     def _repeat(self, every_moment: Callable[[], None]) -> None:
         while not self._ended.wait(PERIOD_SECONDS):

@@ -128,26 +128,9 @@ def test_waiting_for_the_last_one_and_its_attempts() -> None:
     assert found.waiting(135.0, WIDE) == "waiting for w2: join as a worker, 2 min 5 s"
 
 
-def counts(changed: int = 0, failures: int = 0, unreachable: int = 0) -> dict[str, int]:
-    return {"changed": changed, "failures": failures, "unreachable": unreachable}
-
-
-@pytest.mark.parametrize(
-    ("hosts", "check", "expected"),
-    [
-        ({"cp1": counts(2), "w1": counts(1)}, False, "1:05  Done: 2 hosts, 3 changes"),
-        ({"cp1": counts(1)}, True, "1:05  Done: 1 host, 1 change to make"),
-        ({"cp1": counts(0, 1), "w1": counts(0, 0, 1)}, False, "1:05  Failed: cp1. Unreachable: w1. 2 hosts, 0 changes"),
-    ],
-)
-def test_summary(hosts: dict[str, dict[str, int]], check: bool, expected: str) -> None:
-    assert Run(0.0).summary(hosts, check, 65.0).text == expected
-
-
 def test_hosts_that_are_unreachable_for_the_same_reason_are_one_entry() -> None:
     found = run.Run(0)
     for number in range(300):
         message = f"ssh: connect to host 10.0.0.{number} port 22: No route to host"
         found.end(f"w{number}", f"w{number}", [run.Entry(run.UNREACHABLE, "Check", message)], 0)
     assert [len(line.text.splitlines()) for line in found.flush(80)] == [2]
-    assert found.first_failure()[0].text.endswith("No route to host")

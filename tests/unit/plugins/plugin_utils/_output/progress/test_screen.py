@@ -7,7 +7,6 @@ import threading
 from typing import Any
 
 import pytest
-from ansible import constants
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.progress import screen
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import output
 
@@ -61,12 +60,3 @@ def test_a_log_gets_it_after_a_silence(
         now[0] = second
         found.live(f"waiting, {second - 100} s")
     assert capsys.readouterr().out == "waiting, 30 s\nwaiting, 60 s\n"
-
-
-def test_warnings_are_kept_once(display: Display) -> None:
-    found = opened(display)
-    for color in (constants.COLOR_WARN, constants.COLOR_WARN, None):
-        display.display("old version", color=color)
-    found.line("not a warning of others", constants.COLOR_WARN)
-    found.close()
-    assert found.warnings == ["old version"]

@@ -5,8 +5,8 @@
 
 from __future__ import annotations
 
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.variable_warnings import VariableWarnings
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.result_callback import ResultCallback
 
 
-class CallbackModule(VariableWarnings):
+class CallbackModule(ResultCallback):
     """The name that Ansible looks for."""
