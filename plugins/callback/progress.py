@@ -41,7 +41,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._ansible import ev
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._ansible.events import is_handled, part, task_id
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._ansible.results import is_message
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.progress import result as results
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.progress import run, text
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.progress import run
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.progress.event import label, name_of
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.progress.run import Entry, Line
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.progress.screen import Screen

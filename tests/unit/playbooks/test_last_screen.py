@@ -120,13 +120,11 @@ def test_a_run_that_ansible_gives_up_shows_no_result(tmp_path: Path) -> None:
 
 @FULL_ONLY
 def test_create_cluster_says_that_there_is_nothing_to_do(tmp_path: Path) -> None:
-    inventory = scale.inventory(5, new=False)
-    inventory["all"]["vars"]["kubeops_no_such_setting_at_all"] = 1
-    (tmp_path / "hosts.json").write_text(json.dumps(inventory))
-    lines = screen(tmp_path, "kubeops.cluster.create_cluster")
+    (tmp_path / "hosts.json").write_text(json.dumps(scale.inventory(5, new=False)))
+    lines = screen(tmp_path, "kubeops.cluster.create_cluster", "-e", "upgrade_cluster_reboot=true")
     assert lines[-3:-1] == ["RESULT", "create_cluster finished on 5 hosts, without changes."], "\n".join(lines)
     assert lines[-1].startswith("Nothing to do: ")
-    assert len([line for line in lines if line.startswith("Warning: kubeops_no_such_setting_at_all")]) == 1
+    assert len([line for line in lines if re.match("Warning.*upgrade_cluster_reboot", line)]) == 1
 
 
 def test_the_warnings_of_500_hosts_do_not_hide_another() -> None:
