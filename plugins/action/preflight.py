@@ -59,7 +59,6 @@ from ..plugin_utils._run import (
     inventory_sources,
     kubespray_variables,
     observed,
-    output,
     role_arguments,
     run_inputs,
     several_lines,
@@ -74,7 +73,7 @@ from ..plugin_utils._run.vault import Vault
 if TYPE_CHECKING:
     from ..module_utils._core.live_model import LiveSettings
 
-PHASES = ("playbook", "arguments", "given", "inventory", "nodes", "reminder")
+PHASES = ("playbook", "arguments", "given", "inventory", "nodes")
 # Other tools' variables, read for hosts that are mapped to this collection's groups.
 THEIR_VARIABLES = ("ip", "access_ip", "etcd_data_dir")
 OTHER_VARIABLES = (
@@ -137,17 +136,12 @@ class ActionModule(OnceForAllHosts):
                 "hosts": {"type": "list", "elements": "str", "default": []},
                 "playbook": {"type": "str", "default": ""},
                 "drill": {"type": "bool", "default": False},
-                "reports": {"type": "list", "elements": "str", "default": []},
             }
         )
         variables = self._variables = task_vars or {}
         self._vault = Vault(of_task(self, variables))
         if options["phase"] == "arguments":
             return {**result, **role_arguments.validate("preflight", self._templar, variables)}
-        if options["phase"] == "reminder":
-            reports = [variables.get(name) or {} for name in options["reports"]]
-            # The callback progress repeats all warnings by itself.
-            return self._conclude(result, [] if output.chosen() else reported(reports), {})
         new = self._joining(variables) if options["phase"] != "playbook" or options["needs"] else []
         if options["phase"] == "playbook":
             decrypted.directory()  # removes the snapshots and keys that killed runs left on the controller

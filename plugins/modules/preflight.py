@@ -16,7 +16,6 @@ description:
     phase V(given) refuses inventory errors that do not depend on a running cluster's settings. The phase V(inventory)
     checks everything in the inventory. None of these connects to a node.
   - The phase V(arguments) validates every host's variables against the argument spec of the role C(preflight).
-  - The phase V(reminder) repeats the warnings of earlier phases at the end of a long run.
   - The phase V(nodes) checks the fact C(kubeops_node) from M(kubeops.cluster.node_facts) for the play's reachable
     hosts.
 author:
@@ -26,7 +25,7 @@ options:
     description: Which rules to apply.
     type: str
     required: true
-    choices: [playbook, arguments, given, inventory, nodes, reminder]
+    choices: [playbook, arguments, given, inventory, nodes]
   requires:
     description: In the phase V(playbook), groups that must have a host in the inventory, regardless of C(--limit).
     type: list
@@ -53,11 +52,6 @@ options:
       In the phase V(playbook), whether the playbook causes a failure on purpose. This is refused in production.
     type: bool
     default: false
-  reports:
-    description: In the phase V(reminder), names of variables in which results of this module are registered.
-    type: list
-    elements: str
-    default: []
   needs:
     description: In the phase V(playbook), groups of which the playbook needs a host in this run.
     type: list

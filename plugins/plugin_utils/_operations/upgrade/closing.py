@@ -7,13 +7,14 @@ from __future__ import annotations
 
 from ....module_utils._core import duration
 from ....module_utils._core.finding import ERROR, counted
+from ..._rules.upgrade.result import PlanResult
 from ..._run.host import Host
 from ..health.closing import Closing
 
 
 def planned(host: Host) -> Closing:
     """The plan in one line. A refused plan does not fail the run if plan_upgrade_fail is false."""
-    found = host["plan_upgrade_result"]
+    found: PlanResult = host["plan_upgrade_result"]
     target, hops = found["road"]["target"], found["road"]["hops"]
     if refusals := [verdict["rule"] for verdict in found["verdicts"] if verdict["status"] == ERROR]:
         line = f"The upgrade to {target} is refused by {', '.join(refusals)}."
