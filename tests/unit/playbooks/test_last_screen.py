@@ -155,4 +155,4 @@ def test_a_check_names_its_errors_first_and_does_not_count_unknown_as_ok() -> No
     statuses = {"Drift": "unknown", "DNS": "ok", "etcd": "error"}
     checks = [{"title": title, "status": status, "summary": "x", "findings": []} for title, status in statuses.items()]
     shown = closing.checked(None, checks=checks)["shown"]
-    assert shown == ["1 of 3 checks are ok.", "etcd: error, x", "Drift: unknown, x"]
+    assert shown == ["1 of 3 checks are ok.", "error    etcd: x", "unknown  Drift: x"]

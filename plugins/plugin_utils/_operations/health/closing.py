@@ -25,7 +25,7 @@ class Closing(TypedDict):
 def checked(_host: Host, *, checks: Sequence[Result]) -> Closing:
     """The checks of check_cluster that are not ok, errors first."""
     others = sorted((check for check in checks if check["status"] != OK), key=lambda check: check["status"] != "error")
-    lines = [f"{check['title']}: {check['status']}, {check['summary']}" for check in others]
+    lines = [f"{check['status']:<8} {check['title']}: {check['summary']}" for check in others]
     return {
         "shown": [f"{len(checks) - len(others)} of {len(checks)} checks are ok.", *lines],
         "findings": [finding for check in checks for finding in check["findings"]],
