@@ -76,7 +76,9 @@ def test_an_invalid_argument_of_a_later_role_is_refused_before_the_first_change(
     inventory = scale.inventory(5, new=True)
     inventory["all"]["vars"].update(kubeops_on_partial=None, kubeops_cni=None, kubeops_node_name=None)
     # Only control plane nodes read the second one.
-    workers(inventory)["w4"].update(cluster_verify_depth="deep", kubeops_api_port="{{ undefined_here }}")
+    workers(inventory)["w4"].update(
+        cluster_verify_depth="deep", control_plane_api_server_extra_volumes="{{ undefined_here }}"
+    )
     code, said = run(tmp_path, inventory, [{**CREATE, "vars": {"kubelet_serving_timeout": "soon"}}])
     assert code != 0
     assert re.search(r"value of cluster_verify_depth must be one of: [^:]*, got: deep \(w4\)", said), said

@@ -65,6 +65,6 @@ def test_a_rollback_on_request_needs_no_plan_of_an_upgrade(tmp_path: Path) -> No
     calls = [call for call in stage.calls if call.module not in ("cluster_lock", "static_pods", "load_balancer_server")]
     rolled_back = ["control_plane_version"] * 2
     assert [call.module for call in calls] == [
-        "control_plane_version", "submit_plan", *rolled_back, "preflight", "cluster_verify",
+        "control_plane_version", "submit_plan", *rolled_back, "upgrade_cluster_facts", "preflight", "cluster_verify",
     ]  # fmt: skip
     assert stage.calls[-1] == ("cluster_lock", "controller", {"state": "released"})
