@@ -94,7 +94,7 @@ NUMERIC = (
 _LETTERS = r"(?:[a-z]{1,14}|k8s|x509|v\d)"
 _ORDINARY = re.compile(
     rf"(?:(?:[a-z]+://)?(?:{NUMERIC})|[-/.]*[A-Z]?{_LETTERS}(?:[-_./:]+{_LETTERS})*|[A-Z+-]"
-    r"|API|CNI|CSI|DNS|EOF|HTTP|IP|TLS|DEBUG|INFO|WARN(?:ING)?|ERROR|FATAL)[/.:]*"
+    r"|API|CNI|CSI|DNS|EOF|HTTP|IP|TLS|DEBUG|INFO|WARN(?:ING)?|ERROR|FATAL|ALERT|NOTICE)[/.:]*"
 )
 _PUNCTUATION = re.compile(r"[=,;()\[\]{}<>'\\|]")
 _TOKEN = re.compile(r'(?:[a-z_-]+=(?!=))?([^\s"]*)')

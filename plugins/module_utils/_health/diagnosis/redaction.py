@@ -21,8 +21,9 @@ Span = tuple[int, int]
 CONTROL_PLANE = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
 # The log directories of pods whose programs log no commands with passwords. A static pod's uid has no hyphen.
 _KNOWN_POD = re.compile(
-    rf"/[\w-]+?_(?:(?:{'|'.join(CONTROL_PLANE)})(?:-[^_/]+)?_\w+|(?:kube-(?:proxy|flannel|vip|router|network-policies)"
-    r"|coredns|node-?local-?dns|calico|canal|cilium|weave-net|antrea)(?:-[^_/]+)?_[\w-]+)/[^/]+/[^/]+$"
+    rf"/[\w-]+?_(?:(?:{'|'.join(CONTROL_PLANE)})(?:-[^_/]+)?_\w+|(?:kube-(?:proxy|flannel|vip|router)"
+    r"|kube(?:ops)?-network-policies|coredns|node-?local-?dns|calico|canal|cilium|weave-net|antrea)"
+    r"(?:-[^_/]+)?_[\w-]+)/[^/]+/[^/]+$"
 )
 
 SECRET_NAME = re.compile(
