@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -18,6 +19,8 @@ CLOCK_TOLERANCE = timedelta(minutes=5)
 # not enough for a rebuild. MIGRATING, which manifests list as missing: it is not even with keys from elsewhere.
 UNPROVEN, INCOMPLETE = "unproven", "incomplete"
 MIGRATING = "it was taken in the middle of a migration of the pod network"
+# Whoever has taken a CA's key off the nodes does not want it to stay in their old backups.
+_OFFLINE_CA = re.compile(r"it lacks \S*ca\.key(, \S*ca\.key)*")
 
 
 @dataclass(frozen=True)
@@ -33,13 +36,16 @@ def rules(options: Mapping[str, Mapping[str, Any] | None]) -> dict[str, Rule]:
     return {name: Rule(rule.get("count"), rule.get("days")) for name, rule in options.items() if rule is not None}
 
 
-def longer(first: Mapping[str, Any], second: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the options of a retention that keeps whatever one of these two keeps."""
+def longer(own: Mapping[str, Any], of_timer: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the options of a retention that keeps all that the timer keeps, and more where its own limit is higher."""
     found: dict[str, Any] = {}
     for name in CLASSES:
-        both_rules = [given.get(name) or {} for given in (first, second)]
-        limits: dict[str, list[Any]] = {key: [rule.get(key) for rule in both_rules] for key in ("count", "days")}
+        asked, least = own.get(name) or {}, of_timer.get(name) or {}
+        limits: dict[str, list[Any]] = {key: [asked.get(key), least.get(key)] for key in ("count", "days")}
         found[name] = {key: None if None in both else max(both) for key, both in limits.items()}
+        # A count and an age cannot be compared, and together they must not mean that nothing is ever pruned.
+        if any(asked.values()) and not any(found[name].values()):
+            found[name] = {key: least.get(key) for key in limits}
     return found
 
 
@@ -70,6 +76,7 @@ def is_unproven(manifest: Mapping[str, Any]) -> bool:
 def flaws(manifest: Mapping[str, Any]) -> frozenset[str]:
     """What a snapshot lacks. It never displaces one that has what it lacks."""
     missing = (manifest.get("rebuild") or {"missing": ["keys"]}).get("missing") or ()
+    missing = [reason for reason in missing if not _OFFLINE_CA.fullmatch(reason)]
     found = {UNPROVEN: is_unproven(manifest), INCOMPLETE: bool(missing), MIGRATING: MIGRATING in missing}
     return frozenset(flaw for flaw, applies in found.items() if applies)
 

@@ -233,7 +233,9 @@ def _surplus(
     there = retention.of_cluster(present, newest.cluster_name)
     if not retention.surplus(there, rules, clock.now(), newest):
         return []
-    there = [entry.with_manifest(_manifest(target, entry, local)) for entry in there]
+    # The copy that was just uploaded may lack keys that its original has.
+    folders = {newest.path: Path(path).parent}
+    there = [entry.with_manifest(_manifest(target, entry, folders.get(entry.path, local))) for entry in there]
     newest = next(entry for entry in there if entry.path == newest.path)
     beside = retention.of_cluster(snapshot_store.entries(str(local)), newest.cluster_name)
     limit = snapshot_store.lost_before(beside, replace(newest, path=path))

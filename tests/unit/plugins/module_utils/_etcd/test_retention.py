@@ -108,3 +108,24 @@ def test_postdated_ones_stay_and_take_nobodys_place(postdated: int, rule: Rule, 
     ahead = [daily(-300 - number) for number in range(postdated)]
     found = surplus([*ahead, *ENTRIES], {"daily": rule}, NOW, daily(0))
     assert [entry.path for entry, __ in found] == gone
+
+
+@pytest.mark.parametrize(
+    ("own", "of_timer", "expected"),
+    [
+        ({"count": 6}, {"count": 48}, {"count": 48, "days": None}),
+        ({"count": 60}, {"count": 48}, {"count": 60, "days": None}),
+        ({"count": 6}, {"days": 30}, {"count": None, "days": 30}),
+        ({}, {"days": 30}, {"count": None, "days": None}),
+        ({"count": 6}, {}, {"count": None, "days": None}),
+    ],
+)
+def test_a_run_keeps_what_the_timer_keeps_but_not_everything(own: dict, of_timer: dict, expected: dict) -> None:
+    assert retention.longer({"manual": own}, {"manual": of_timer})["manual"] == expected
+
+
+@pytest.mark.parametrize(
+    ("lacks", "flaws"), [("ca.key", set()), ("ca.key, etcd/ca.key", set()), ("ca.key, sa.key", {retention.INCOMPLETE})]
+)
+def test_old_backups_do_not_keep_a_ca_key_that_was_taken_offline(lacks: str, flaws: set[str]) -> None:
+    assert retention.flaws({"rebuild": {"missing": [f"it lacks {lacks}"]}}) == flaws
