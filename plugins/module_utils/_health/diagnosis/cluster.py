@@ -27,7 +27,7 @@ from ..system_objects.addon_probe import ACTIVE
 from ..system_objects.probe import stored_configuration
 from ..verify import probe
 from ..verify.model import SeenNode, node_from_api, pod_condition
-from . import extensions, lacking_pods, services, watches, workloads
+from . import extensions, lacking_pods, services, workloads
 from .containers import NAMESPACES
 from .model import NodeObject, SystemPod
 from .parts import Kubeadm, Place, Request, Targets
@@ -36,7 +36,7 @@ KUBELET_SIGNER = "kubernetes.io/kube-apiserver-client-kubelet"
 SIGNED_TOKEN = "jws-kubeconfig-"
 
 
-def collect(earlier: Sequence[str] = (), endpoint: str = "") -> dict[str, Any]:
+def collect(earlier: Sequence[str] = ()) -> dict[str, Any]:
     """Nodes, system pods, CSRs, Services and API extensions; empty on a host without an API server.
 
     If the API server is not ready, only ready and seen (the reason) are returned. A part that cannot be read is left
@@ -57,7 +57,6 @@ def collect(earlier: Sequence[str] = (), endpoint: str = "") -> dict[str, Any]:
             "pods": _pods,
             "workloads": workloads.collect,
             "lacking": lacking_pods.collect,
-            "cut_watch": lambda api: watches.cut(api, endpoint) if _is_first(api, earlier) else "",
             "steady_leader": controllers.steady_leader,
             "requests": _requests,
             "tokens": _tokens,

@@ -24,6 +24,7 @@ from ..._host.systemd import hold
 from ..._kube.api import API_SERVER_MANIFEST
 from ..._kubeadm import generate, journal, kubelet_settings, logs, own_etcd
 from ..._kubeadm.output import redact
+from ..._kubeadm.privileged import privileged
 from ..._network.reachability import probe_reachability
 from ..._pki import check, load, policy
 from ..node_facts import probe_node
@@ -60,6 +61,7 @@ def collect(runner: Runner, options: Mapping[str, Any], survey: Callable[[], Any
             return read()
 
     parts: dict[str, Callable[[], Any]] = {
+        "cut_watch": lambda: _cut_watch(options.get("endpoint", "")),  # first, because it only waits
         "facts": lambda: probe_node(runner, SECTIONS),
         "logs": lambda: _logs(runner, now),
         "containers": lambda: containers.collect(now),
@@ -76,7 +78,7 @@ def collect(runner: Runner, options: Mapping[str, Any], survey: Callable[[], Any
         "memory": lambda: memory(files.read_text("/proc/meminfo") or ""),
         "peers": lambda: probe_reachability(peers, [], [], REACH_SECONDS)["peers"],
         "unfinished": lambda: {name: redact(text) for name, text in journal.unfinished().items()},
-        "cluster": lambda: _cluster(options.get("earlier", ()), options.get("endpoint", "")),
+        "cluster": lambda: _cluster(options.get("earlier", ())),
         "short_timeouts": watches.short_timeouts,
     }
     found, notes = side_by_side.read(parts, len(parts))
@@ -90,13 +92,21 @@ def collect(runner: Runner, options: Mapping[str, Any], survey: Callable[[], Any
     }
 
 
-def _cluster(earlier: Sequence[str], endpoint: str) -> dict[str, Any]:
+def _cut_watch(endpoint: str) -> str:
+    """Without an API server or credentials on this node, other parts have the finding."""
+    if endpoint and files.read_text(API_SERVER_MANIFEST) is not None:
+        with suppress(KubeopsError), privileged() as client:
+            return watches.cut(client, endpoint)
+    return ""
+
+
+def _cluster(earlier: Sequence[str]) -> dict[str, Any]:
     """A node compiles every import in each call, and workers do not need this one."""
     if files.read_text(API_SERVER_MANIFEST) is None:
         return {}
     from . import cluster  # noqa: PLC0415
 
-    return cluster.collect(earlier, endpoint)
+    return cluster.collect(earlier)
 
 
 def _logs(runner: Runner, now: float) -> dict[str, list[dict[str, Any]]]:

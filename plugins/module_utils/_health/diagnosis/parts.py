@@ -209,7 +209,6 @@ class Cluster(TypedDict, total=False):
     pods: list[SystemPod]
     workloads: list[Workload]
     lacking: list[Lacking]
-    cut_watch: str
     steady_leader: str
     requests: list[Request]
     tokens: int
@@ -236,6 +235,7 @@ class Observed(TypedDict, total=False):
     held: list[str]
     large_files: dict[str, list[LargeFile]]
     set_aside: list[str]
+    cut_watch: str
     short_timeouts: list[str]
     cgroup_drivers: dict[str, str]
     network: NodeNetwork

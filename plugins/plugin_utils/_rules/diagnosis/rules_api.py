@@ -119,7 +119,8 @@ def load_balancer(seen: Evidence) -> Iterator[Cause]:
 
 def cut_watches(seen: Evidence) -> Iterator[Cause]:
     """Kubelets and controllers learn of changes through watches, and list everything again when one is cut."""
-    tested, ours = seen.cluster.get("cut_watch", ""), seen.load_balancer in ("haproxy", "local")
+    tested = next(filter(None, (node.observed.get("cut_watch") for node in seen.control_planes)), "")
+    ours = seen.load_balancer in ("haproxy", "local")
     nodes = [node for node in seen.reachable if ours and node.observed.get("short_timeouts")]
     if not (tested or nodes):
         return
