@@ -28,17 +28,17 @@
   # The other evidence must still be evaluated.
   failed_when: false
 
-- name: Remove the test pods
-  kubeops.cluster.node_step:
-    function: health/diagnosis.py:end_test
+- name: Decide whether the evidence explains the test
+  kubeops.cluster.role_plan:
+    function: health/diagnosis.py:after_test
     inputs: {started: "{{ __diagnose_cluster_pods }}"}
     per_host: {collected: __diagnose_cluster_evidence, probed: __diagnose_cluster_paths}
-  register: __diagnose_cluster_ended
+  register: __diagnose_cluster_tested
   run_once: true
 
-- name: Collect evidence again if it does not explain the test, or if that has waited for a recovery
+- name: Collect evidence again if it does not, or if the test has waited for a recovery
   ansible.builtin.include_tasks: evidence.yml
-  when: __diagnose_cluster_after_outage | bool or __diagnose_cluster_ended.unexplained
+  when: __diagnose_cluster_after_outage | bool or __diagnose_cluster_tested.unexplained
 
 - name: Find the components that fail
   kubeops.cluster.role_plan:

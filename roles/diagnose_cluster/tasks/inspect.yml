@@ -3,7 +3,17 @@
 - name: Find the symptoms
   ansible.builtin.import_tasks: collect.yml
 
-# One task for both, because a skipped task also starts a process for each host.
-- name: Look again while hosts are starting, or compare what fails
-  ansible.builtin.include_tasks: "{{ 'again' if __diagnose_cluster_suspects.waits_until else 'compare' }}.yml"
-  when: __diagnose_cluster_suspects.waits_until | length > 0 or __diagnose_cluster_suspects.settings
+- name: Compare what fails
+  ansible.builtin.include_tasks: compare.yml
+  when: __diagnose_cluster_suspects.waits_until | length == 0 and __diagnose_cluster_suspects.settings
+
+# Only now, because stopping them keeps the nodes busy.
+- name: Remove the test pods
+  kubeops.cluster.node_step:
+    function: health/pod_test.py:remove
+    inputs: {started: "{{ __diagnose_cluster_pods }}"}
+  run_once: true
+
+- name: Look again while hosts are starting
+  ansible.builtin.include_tasks: again.yml
+  when: __diagnose_cluster_suspects.waits_until | length > 0

@@ -37,7 +37,7 @@ OWN_PREFIX = "diagnose_cluster_"
 INLINE_VARIABLES = "Add this run's -e options to these commands. They are not repeated, because they can be secret."
 
 
-class Ended(TypedDict):
+class Tested(TypedDict):
     """unexplained: test pods have failed, and the evidence from before their start does not say why."""
 
     unexplained: bool
@@ -83,13 +83,13 @@ def start_pods(
     api_host = next(working, "")
     skipped = "" if api_host else "no control plane node of this run has an API server that works"
     if api_host and not options.get("after_outage"):
-        skipped = _without_leader(host, collected)
+        skipped = _obstacle(host, collected)
     # A Node stays Ready for most of a minute after its kubelet has stopped.
     down = [name for name in host["ansible_play_hosts"] if not _runs_pods(collected[name])]
     return pod_test.start(control_planes, host, {**options, "without": down}, skipped=skipped, api_host=api_host)
 
 
-def _without_leader(host: Host, collected: PerHost) -> str:
+def _obstacle(host: Host, collected: PerHost) -> str:
     """Why it is no use to wait for test pods; empty if they may start."""
     evidence = [_observed(collected[name]) for name in host.group("control_plane")]
     stale = {
@@ -98,23 +98,18 @@ def _without_leader(host: Host, collected: PerHost) -> str:
     for name in (CONTROLLER_MANAGER, SCHEDULER):
         if name in stale or all(name in (one.get("survey") or {}).get("failing", ()) for one in evidence):
             return f"no {name} works"
-    # A standby looks healthy with a flag that ends each leader.
     seen = gathered(host, collected, NO_RESULTS)
+    peers = (peer for node in seen.reachable for peer in node.observed.get("peers") or ())
+    reached = [peer["result"] == "open" for peer in peers if peer["host"] == ENDPOINT]
+    if reached and not any(reached):
+        return "no host reaches the control plane endpoint"
+    # A standby looks healthy with a flag that ends each leader.
     exits = any(node.crashed(CONTROLLER_MANAGER) for node in seen.control_planes)
     return f"no {CONTROLLER_MANAGER} stays the leader" if exits and seen.cluster.get("steady_leader") == "" else ""
 
 
-def end_test(
-    control_planes: ControlPlanes,
-    host: Host,
-    options: Mapping[str, Any],
-    *,
-    started: Result,
-    collected: PerHost,
-    probed: PerHost,
-) -> Ended:
-    """Remove the test pods."""
-    pod_test.remove(control_planes, host, options, started=started)
+def after_test(host: Host, *, started: Result, collected: PerHost, probed: PerHost) -> Tested:
+    """Whether the hosts may have logged something new."""
     failed = (started.get("without_pods") or {}).get("failed")
     causes = rank.ranked(gathered(host, collected, probed)) if failed else ()
     return {"unexplained": any(cause.kind == f"test.{located.START}" for cause in causes)}
@@ -315,6 +310,5 @@ def conclude(host: Host, *, collected: PerHost, probed: PerHost, compared: PerHo
 STEPS: Steps = {
     "evidence": on_demand("diagnose_cluster", "node_evidence", evidence),
     "diagnosis_pods": procedure("diagnose_cluster", start_pods),
-    "diagnosis_end": procedure("diagnose_cluster", end_test),
     "pod_paths": on_demand("diagnose_cluster", "node_paths", paths),
 }
