@@ -15,6 +15,7 @@ description:
     they appear ready but are unreachable.
   - Deletes those that a controller recreates, with their grace period. Others get a new sandbox, in which their
     containers start again. Pods of the pod network itself, such as flannel's, come first.
+  - Removes the old address from flannel's bridge, with which no new pod would start.
   - Runs on the node, with its kubelet's identity. Skips static pods and host network pods.
 extends_documentation_fragment:
   - kubeops.cluster.attributes.changes

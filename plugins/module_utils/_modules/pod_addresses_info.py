@@ -15,7 +15,12 @@ OPTIONS: dict[str, Any] = {"node_ranges": {"type": "bool"}}
 
 
 def run(module: Call) -> dict[str, Any]:
-    """Return the pods whose addresses are outside the pod network."""
+    """Return the pods whose addresses are outside the pod network, and the Nodes on which pods were never tested."""
     with admin() as client:
         client.require_healthy()
-        return {"changed": False, "pods": probe.misplaced(client, probe.nodes(client), module.params["node_ranges"])}
+        nodes = probe.nodes(client)
+        return {
+            "changed": False,
+            "pods": probe.misplaced(client, nodes, module.params["node_ranges"]),
+            "unverified": [name for name, node in nodes.items() if not node.verified_network],
+        }

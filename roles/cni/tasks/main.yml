@@ -75,7 +75,7 @@
       {{ lookup('kubeops.cluster.module_options', 'create/cluster.py:recreated_pods',
                 unreachable=__cni_unreachable) }}
   when:
-    - __cni_unreachable.pods | default({}) | length > 0
+    - __cni_unreachable.pods | default({}) | length > 0 or __cni_unreachable.unverified | default([]) | length > 0
     - inventory_hostname not in groups['windows_workers'] | default([])
     - __cni_options | length > 0
 

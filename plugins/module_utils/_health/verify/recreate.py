@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+import json
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 from ..._core import clock
@@ -19,15 +20,23 @@ from . import addresses
 from .model import SeenNode, node_from_api
 from .probe import pods_of
 
-RENEW, DELETE, SANDBOX = "renew", "delete", "sandbox"
+RENEW, DELETE, SANDBOX, RELEASE = "renew", "delete", "sandbox", "release"
+# Flannel's. With an address of another subnet, it takes no new pod: ensureAddr in plugins/main/bridge/bridge.go of
+# containernetworking/plugins.
+BRIDGE = "cni0"
 POLL_SECONDS = 2.0
 
 
-def plan(pods: Iterable[addresses.Pod], node: SeenNode, node_ranges: bool | None) -> Plan:
-    """Return a step for each pod, CNI agents first (pure)."""
+def plan(pods: Iterable[addresses.Pod], node: SeenNode, node_ranges: bool | None, gateways: Sequence[str] = ()) -> Plan:
+    """Return a step for each pod, CNI agents first (pure). gateways: the addresses of the bridge, with their prefix."""
     listed = list(pods)
     outside = addresses.misplaced(listed, node)
-    if not outside or (node_ranges is None and addresses.by_other_rules(outside, node)):
+    stale = [
+        Step(RELEASE, gateway, f"this address of {BRIDGE} is from an earlier pod CIDR")
+        for gateway in gateways
+        if node_ranges and addresses.is_outside(gateway.partition("/")[0], node.ranges)
+    ]
+    if not (outside or stale) or (node_ranges is None and addresses.by_other_rules(outside, node)):
         return Plan()
     agents = [
         Step(RENEW, pod.label, "this CNI agent is older than the Node object", {"pod": pod})
@@ -38,7 +47,7 @@ def plan(pods: Iterable[addresses.Pod], node: SeenNode, node_ranges: bool | None
         Step(DELETE if pod.controlled and not pod.has_data else SANDBOX, pod.label, reason, {"pod": pod})
         for pod in outside
     ]
-    return Plan((*agents, *steps), (), {"unreachable": [pod.label for pod in outside]}, {"unreachable": []})
+    return Plan((*agents, *stale, *steps), (), {"unreachable": [pod.label for pod in outside]}, {"unreachable": []})
 
 
 @dataclass(frozen=True)
@@ -53,13 +62,20 @@ class Here:
         """The remaining steps."""
         name = node_probe.own_node_name()
         node = self.client.get(object_path("nodes", name)) if name else None
-        return plan(pods_of(self.client, name), node_from_api(node), self.node_ranges) if node else Plan()
+        if not node:
+            return Plan()
+        links = json.loads(self.runner.run(["ip", "-json", "address", "show", "type", "bridge"]).stdout or "[]")
+        infos = (info for link in links if link.get("ifname") == BRIDGE for info in link["addr_info"])
+        gateways = [f"{info['local']}/{info['prefixlen']}" for info in infos if info["scope"] == "global"]
+        return plan(pods_of(self.client, name), node_from_api(node), self.node_ranges, gateways)
 
     def act(self, planned: Plan, timeout: float) -> None:
         """Carry out the steps, and wait until none is left."""
         for step in planned.steps:
             if step.action == RENEW:
                 self._renew(step.data["pod"], timeout)
+            elif step.action == RELEASE:
+                self.runner.run(["ip", "address", "del", step.target, "dev", BRIDGE])
             elif step.action == DELETE:
                 self._delete(step.data["pod"])
             else:

@@ -268,8 +268,9 @@ def node_name(host: Host) -> str:
 
 
 def recreated_pods(host: Host, *, unreachable: Result) -> dict[str, Any] | None:
-    """This node's pods with an unreachable address; None where there are none."""
-    return {**_node_ranges(host), "timeout": 180} if node_name(host) in unreachable["pods"] else None
+    """Options of pod_addresses. A Node that has registered again may have no pod left, but still its old bridge."""
+    again = host.member and host["kubeops_cni"] == "flannel" and node_name(host) in unreachable.get("unverified", ())
+    return {**_node_ranges(host), "timeout": 180} if again or node_name(host) in unreachable["pods"] else None
 
 
 def test_pods(host: Host) -> dict[str, Any]:

@@ -81,3 +81,14 @@ def test_suspects_of_a_table() -> None:
     table = {"columnDefinitions": columns, "rows": [{"cells": row} for row in cells]}
     assert addresses.suspects(table, {"w1": NODE, "w2": NODE}) == ["w2"]
     assert addresses.suspects({}, {"w1": NODE}) == []
+
+
+@pytest.mark.parametrize(
+    ("pods", "node_ranges", "steps"),
+    [([AGENT], True, ["renew", "release"]), ([OLD], True, ["release", "delete"]), ([AGENT], None, [])],
+)
+def test_the_bridge_loses_the_address_of_an_earlier_pod_cidr(pods: list, node_ranges: bool, steps: list) -> None:
+    planned = recreate.plan(
+        addresses.pods_from_api({"items": pods}), NODE, node_ranges, ["10.244.2.1/24", "fd00:5::1/64"]
+    )
+    assert [step.action for step in planned.steps] == steps
