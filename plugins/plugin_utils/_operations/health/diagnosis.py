@@ -116,9 +116,9 @@ def after_test(host: Host, *, started: Result, collected: PerHost, probed: PerHo
 
 
 def _runs_pods(answer: Result) -> bool:
-    """False only for a host that gets a finding of its own."""
+    """False only for a host that gets a finding of its own. A kubelet beside an API server uses only that one."""
     failing = (_observed(answer).get("survey") or {}).get("failing") or ()
-    return "evidence" in answer and {KUBELET, RUNTIME}.isdisjoint(failing)
+    return "evidence" in answer and {KUBELET, RUNTIME}.isdisjoint(failing) and _api(answer).get("ready", True)
 
 
 def paths(
