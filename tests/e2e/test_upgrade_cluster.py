@@ -21,7 +21,7 @@ import pytest
 from . import repairs
 from .background import in_background
 from .cluster import BUNDLE, FIVE_NODES, FULL_ONLY, Cluster, PlaybookRun, Probe
-from .conftest import bundle_versions, own_lab
+from .conftest import bundle_versions, own_lab, pod_network
 from .pods_view import import_image
 from .replicas import Replicas, deployment
 from .test_outage import CONTROL_PLANES
@@ -81,7 +81,9 @@ def old(make_cluster: Callable[[str, str, str], Cluster]) -> Iterator[Cluster]:
     versions = bundle_versions()
     if len(versions) < 2:
         pytest.skip("the bundle has one version of Kubernetes only")
-    made = make_cluster(LAB, start_version(), FIVE_NODES).created(container_runtime_source="preinstalled")
+    made = make_cluster(LAB, start_version(), FIVE_NODES)
+    made.extra_vars["kubeops_cni"] = pod_network()
+    made.created(container_runtime_source="preinstalled")
     apply(made, WORKLOADS)
     made.kubectl("cp1", "wait --for=condition=Available deployment/web deployment/unguarded --timeout=120s")
     # All nodes share the disk of this machine, which still writes what was installed, and etcd would wait for it.
