@@ -27,7 +27,7 @@ REQUESTS = (
     f"?fieldSelector=spec.signerName={kubelet_serving.SIGNER}"
 )
 KUBELET_PORT = 10250
-POLL_SECONDS = 0.5
+POLL_SECONDS = 0.2
 # In check mode, if the kubelet has not sent a CSR yet.
 TO_COME = "to come"
 
