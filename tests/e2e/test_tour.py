@@ -45,7 +45,7 @@ from .tour import LOGS, Tour, step
 NOT_IN_THE_TOUR = {
     "build_bundle": "needs the internet; tests/integration/test_build_bundle.py has stand-ins for the download sites",
     "configure_awx": "needs an AWX server",
-    "take_over_cluster": "needs a cluster that Kubespray created: test_take_over.py",
+    "take_over_cluster": "needs a cluster with Kubespray's layout: test_take_over.py, test_kubespray.py",
     "verify_windows": "needs a Windows server; test_windows_workers.py has a simulated one",
 }
 ONLY_IN_THE_LONG_TOUR = {
