@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TypedDict
 
+from ....module_utils._core.columns import padded
 from ....module_utils._core.finding import some
 from ....module_utils._version.verdict import OK
 from ..._run.host import Host
@@ -25,7 +26,7 @@ class Closing(TypedDict):
 def checked(_host: Host, *, checks: Sequence[Result]) -> Closing:
     """The checks of check_cluster that are not ok, errors first."""
     others = sorted((check for check in checks if check["status"] != OK), key=lambda check: check["status"] != "error")
-    lines = [f"{check['status']:<8} {check['title']}: {check['summary']}" for check in others]
+    lines = [padded([check["status"], f"{check['title']}: {check['summary']}"], [8]) for check in others]
     return {
         "shown": [f"{len(checks) - len(others)} of {len(checks)} checks are ok.", *lines],
         "findings": [finding for check in checks for finding in check["findings"]],
