@@ -98,11 +98,14 @@ _ORDINARY = re.compile(
 )
 _PUNCTUATION = re.compile(r"[=,;()\[\]{}<>'\\|]")
 _TOKEN = re.compile(r'(?:[a-z_-]+=(?!=))?([^\s"]*)')
+# The kubelet quotes a damaged line of any pod's log: ReadLogs in k8s.io/cri-client/pkg/logs.
+_QUOTED_LOG = re.compile(r'"Failed when parsing line in log file" (.+)')
 
 
 def spans(text: str) -> Iterator[tuple[int, int]]:
-    """Where the text has arguments."""
-    return (found.span(found.lastindex or 0) for found in _COMMANDS.finditer(text))
+    """Where the text has arguments, or a line of a pod's log."""
+    for pattern in (_COMMANDS, _QUOTED_LOG):
+        yield from (found.span(found.lastindex or 0) for found in pattern.finditer(text))
 
 
 def option_values(text: str) -> Iterator[tuple[int, int]]:

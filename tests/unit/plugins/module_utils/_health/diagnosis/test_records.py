@@ -347,3 +347,9 @@ def test_what_explains_a_failure_stays(shown, pod, line):
 def test_a_quoted_line_loses_arguments_but_not_the_reason(shown, line, quoted):
     found = shown("etcd-cp1", line, ["etcd", "--feature-gates=NoSuch=true"], journal=line)
     assert found[1] == (quoted or line) and SECRET not in found[2] and "changeme" not in found[2]
+
+
+def test_the_kubelet_does_not_pass_on_a_line_of_a_pod() -> None:
+    text = 'E0109 03:15:29 286 log.go:32] "Failed when parsing line in log file" line="login admin opensesame"\nok'
+    cleaned = redaction.without(text, redaction.spans(text, set()))
+    assert "opensesame" not in cleaned and "Failed when parsing" in cleaned and cleaned.endswith("\nok")
