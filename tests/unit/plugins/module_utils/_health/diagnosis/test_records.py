@@ -11,7 +11,12 @@ from types import SimpleNamespace
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import grpc
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError, Refusal
-from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis import containers, node, records
+from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis import (
+    containers,
+    node,
+    records,
+    redaction,
+)
 from ansible_collections.kubeops.cluster.plugins.module_utils._host.runtime import cri
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.health import archive
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
