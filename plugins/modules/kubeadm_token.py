@@ -146,16 +146,10 @@ from ..module_utils._core.module_call import run_module
 from ..module_utils._core.plan import refuse
 from ..module_utils._core.runner import Runner
 from ..module_utils._kube import api
-from ..module_utils._kubeadm import (
-    argspec,
-    cluster_configuration,
-    component_files,
-    credentials,
-    encryption,
-    own_etcd,
-    plan,
-    stored_configuration,
-)
+from ..module_utils._kubeadm import argspec, revocation
+
+# A revocation needs a quarter of the code, and every join waits for it.
+# ruff: noqa: PLC0415
 
 
 def main() -> None:
@@ -190,10 +184,20 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
             return _forget(module, client)
         token_id = module.params["token"].partition(".")[0]
         uploaded, owner = bool(module.params["certificate_key"]), module.params["certificates_owner"]
-        return {"changed": credentials.revoke(client, token_id, uploaded, owner)}
+        return {"changed": revocation.revoke(client, token_id, uploaded, owner)}
 
 
 def _grant(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
+    from ..module_utils._kubeadm import (
+        cluster_configuration,
+        component_files,
+        credentials,
+        encryption,
+        own_etcd,
+        plan,
+        stored_configuration,
+    )
+
     params, node = module.params, argspec.node(module.params["node"])
     control_plane = bool(params["certificate_key"])
     refuse(plan.refuse_newer(params["programs"], credentials.version(client)))
@@ -231,6 +235,8 @@ def _grant(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
 
 
 def _forget(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
+    from ..module_utils._kubeadm import credentials, own_etcd
+
     node, what = argspec.node(module.params["node"]), module.params["forget"]
     forgotten = credentials.forget_as_asked(client, own_etcd.local_etcd(), node, what)
     return {"changed": bool(forgotten), "forgotten": forgotten}

@@ -88,6 +88,7 @@ EXAMPLES = r"""
 # Internal: see the roles and playbooks of this collection.
 """
 
+from collections.abc import Mapping
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -96,11 +97,10 @@ from ..module_utils._core import clock
 from ..module_utils._core.finding import Finding, some
 from ..module_utils._core.module_call import run_module
 from ..module_utils._core.runner import Runner
-from ..module_utils._health.verify import argspec, inbound, judge, pods, probe, targets, unlocked
+from ..module_utils._health.verify import argspec, inbound, judge, pods, probe, targets
 from ..module_utils._health.verify.model import Node
 from ..module_utils._kube import startup_taint
 from ..module_utils._kube.api import ApiClient, admin
-from ..module_utils._kubeadm.privileged import privileged
 
 # How long to wait for pods on nodes that are not required: a new node should reach a pod on another node.
 OTHERS_SECONDS = 15
@@ -169,28 +169,37 @@ def verified(client: ApiClient, module: AnsibleModule) -> dict[str, Any]:
     return {"changed": bool(untainted), "untainted": untainted}
 
 
+def beside_other_runs(module: AnsibleModule) -> Mapping[str, Any]:
+    """Start or remove the pods of a diagnosis, which must also work if admin.conf has lost its rights."""
+    from ..module_utils._health.verify import unlocked  # noqa: PLC0415 - slow to compile
+    from ..module_utils._kubeadm.privileged import privileged  # noqa: PLC0415
+
+    params = module.params
+    with privileged() as client:
+        if params["state"] == "started":
+            names = {node["name"] for node in params["nodes"]}
+            return unlocked.start(client, Runner(module), params["image"], names, params["timeout"])
+        unlocked.remove(client, Runner(module), params["namespace"])
+    return {}
+
+
 def run(module: AnsibleModule) -> dict[str, Any]:
     """Create or remove the pods."""
     params, result = module.params, {"changed": False, "pods": [], "findings": []}
     if module.check_mode:
         return result
-    # A diagnosis must also work if admin.conf has lost its rights.
-    with privileged() if params["state"] == "started" or params["namespace"] else admin() as client:
+    if params["state"] == "started" or params["namespace"]:
+        return {**result, **beside_other_runs(module)}
+    with admin() as client:
         if params["state"] == "present":
             found = present(client, Runner(module), params)
             tested = {pod["node"] for pod in found["clients"]}
             if left := [node["name"] for node in params["nodes"] if node["required"] and node["name"] not in tested]:
                 module.warn(f"A second test pod has not started on {some(left)}, so no new Service is tested there.")
             return {**result, **found}
-        if params["state"] == "started":
-            names = {node["name"] for node in params["nodes"]}
-            return {**result, **unlocked.start(client, Runner(module), params["image"], names, params["timeout"])}
         if params["state"] == "verified":
             return {**result, **verified(client, module)}
-        if params["namespace"]:
-            unlocked.remove(client, Runner(module), params["namespace"])
-        else:
-            pods.remove(client)
+        pods.remove(client)
     return result
 
 

@@ -85,6 +85,12 @@ def parse(text: str, resolve: Resolver = as_string) -> Value:
     return value
 
 
+def scalar(document: str, key: str) -> str:
+    """A top-level scalar of a YAML document; empty if it is missing."""
+    value = top_level(document, key)
+    return value if isinstance(value, str) else ""
+
+
 def top_level(text: str, key: str, resolve: Resolver = as_string) -> Any:
     """Return the value of one top-level key; None if it is missing or cannot be read.
 

@@ -126,3 +126,13 @@ def health_url(pod: StaticPod, port: str) -> str:
 def etcd_health_url(etcd: StaticPod) -> str:
     """Return the health URL of this node's etcd member. It checks quorum, and ignores the NOSPACE alarm."""
     return f"{etcd.argument('listen-metrics-urls', ETCD_METRICS).partition(',')[0]}/health?exclude=NOSPACE"
+
+
+def is_pod(text: str) -> bool:
+    """Whether a manifest is a Pod with containers (pure). One with rare YAML features is not recognised."""
+    try:
+        found: Any = simple_yaml.parse(text)
+        head = (found["apiVersion"], found["kind"]) == ("v1", "Pod") and found["metadata"]["name"]
+        return bool(head and found["spec"]["containers"][0]["image"])
+    except (simple_yaml.NotRead, LookupError, TypeError):
+        return False

@@ -20,12 +20,11 @@ from .._etcd.gateway import Gateway
 from .._etcd.model import Member
 from .._kube.api import ApiClient, object_path
 from . import ca_hash, command, config, own_etcd, stored_configuration
+from .revocation import CERTIFICATES, NAMESPACE, owners
 
 SIGNING_SECONDS = 10.0
 TOKEN = re.compile(r"^[a-z0-9]{6}\.[a-z0-9]{16}$")
 JOINERS = "system:bootstrappers:kubeadm:default-node-token"
-NAMESPACE = "kube-system"
-CERTIFICATES = object_path("secrets", "kubeadm-certs", NAMESPACE)
 DESCRIPTION = "kubeops.cluster: one node joins"
 UPLOAD_TIMEOUT = 120.0
 
@@ -96,18 +95,7 @@ def upload_certificates(runner: Runner, api: ApiClient, certificate_key: str) ->
             ["init", "phase", "upload-certs", "--upload-certs", "--skip-certificate-key-print", "--config", path],
             UPLOAD_TIMEOUT,
         )
-    return next(iter(_owners(api.get(CERTIFICATES))), "")
-
-
-def revoke(api: ApiClient, token_id: str, certificates: bool, owner: str = "") -> bool:
-    """Delete the token, and the uploaded certificates with the token that limits their life.
-
-    owner: that token's name. There is only one kubeadm-certs Secret, and the next control plane may use it by now.
-    """
-    gone = api.delete(object_path("secrets", f"bootstrap-token-{token_id}", NAMESPACE))
-    if certificates:
-        gone = _revoke_certificates(api, owner) or gone
-    return gone
+    return next(iter(owners(api.get(CERTIFICATES))), "")
 
 
 def hashes() -> list[str]:
@@ -165,17 +153,3 @@ def known(api: ApiClient, members: Sequence[Member], name: str, address: str) ->
         "etcd_member": member is not None,
         "etcd_voter": member is not None and not member.is_learner,
     }
-
-
-def _revoke_certificates(api: ApiClient, owner: str) -> bool:
-    secret = api.get(CERTIFICATES)
-    owners = [owner] if owner else _owners(secret)
-    # The next control plane may replace them at any moment, even after this read.
-    ours = not owner or owner in _owners(secret)
-    gone = [api.delete_unchanged(CERTIFICATES, secret)] if secret and ours else []
-    gone += [api.delete(object_path("secrets", name, NAMESPACE)) for name in owners]
-    return any(gone)
-
-
-def _owners(secret: dict[str, Any] | None) -> list[str]:
-    return [owner["name"] for owner in secret["metadata"].get("ownerReferences", [])] if secret else []

@@ -9,9 +9,9 @@ import ipaddress
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
-from .._core import files, paths, simple_yaml
+from .._core import files, paths
 from .._core.plan import Plan, Refused, Step, named_diff
 from .._core.runner import Runner
 from .._etcd import initial_flags, service_data
@@ -41,21 +41,15 @@ def established(observed: Kubernetes) -> bool:
     return bool(observed["role"] == state.CONTROL_PLANE and finished and not undone)
 
 
-def is_pod(text: str) -> bool:
-    """Whether a manifest is a Pod with containers (pure). One with rare YAML features is not recognised."""
-    try:
-        found: Any = simple_yaml.parse(text)
-        head = (found["apiVersion"], found["kind"]) == ("v1", "Pod") and found["metadata"]["name"]
-        return bool(head and found["spec"]["containers"][0]["image"])
-    except (simple_yaml.NotRead, LookupError, TypeError):
-        return False
-
-
 def observe(runner: Runner, observed: Kubernetes, cluster: config.Cluster, node: config.Node) -> Plan:
     """Plan the manifests to write. One that an operation has moved aside, or whose component runs, is left alone."""
     names = [name for name in generate.MANIFESTS if name != ETCD or not cluster.external_etcd]
     texts = {name: files.read_text(str(static_pods.manifest(name))) for name in names}
-    lost = [name for name, text in texts.items() if text is None or not (is_pod(text) or containers.running(name))]
+    lost = [
+        name
+        for name, text in texts.items()
+        if text is None or not (static_pod.is_pod(text) or containers.running(name))
+    ]
     if not lost or not established(observed) or static_pods.set_aside(names):
         return Plan()
     cluster = before_trial(cluster, texts)

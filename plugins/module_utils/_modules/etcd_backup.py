@@ -20,9 +20,12 @@ from .._core.errors import KubeopsError
 from .._core.module_call import Call
 from .._core.runner import Runner
 from .._etcd import argspec, retention, sealed, snapshot, snapshot_store, stored_snapshot
-from .._etcd.ship import export, settings
+from .._etcd.ship import settings
 from .._etcd.ship.settings import Settings
-from .._operations.rebuild import backup, keys, program, timer
+from .._operations.rebuild import timer
+
+# Every run installs or compares the timer, which needs half of the code. The other states import the rest.
+# ruff: noqa: PLC0415
 
 # On disk, and open to every login user; /tmp is often a tmpfs.
 COPIES, COPY_PREFIX = "/var/tmp", "kubeops-etcd-copy."
@@ -31,6 +34,8 @@ ABANDONED_SECONDS = 4 * 3600
 
 
 def _asked(module: Call, wanted: Settings) -> dict[str, Any]:
+    from .._operations.rebuild import backup
+
     runner = Runner(module)
     for place in backup.places(wanted, runner) if module.check_mode else ():
         place.target.check()
@@ -39,6 +44,8 @@ def _asked(module: Call, wanted: Settings) -> dict[str, Any]:
 
 
 def _keys_stored(module: Call, wanted: Settings) -> dict[str, Any]:
+    from .._operations.rebuild import backup, keys, program
+
     found = keys.collect()
     with sealed.recipients_in_file(backup.audience(wanted).recipients) as file:
         program.store(found, Runner(module), file)
@@ -53,11 +60,15 @@ def _pruned(module: Call, wanted: Settings) -> dict[str, Any]:
 
 
 def _taken(module: Call, wanted: Settings) -> dict[str, Any]:
+    from .._operations.rebuild import backup
+
     outcome = backup.run(wanted, Runner(module))
     return {"changed": True, **asdict(outcome)}
 
 
 def _uploaded(module: Call, wanted: Settings) -> dict[str, Any]:
+    from .._operations.rebuild import backup
+
     path = module.params["path"]
     stored_snapshot.check(path)
     outcome = backup.Outcome(path, sealed.shown(snapshot.read_manifest(path) or {}))
@@ -67,6 +78,9 @@ def _uploaded(module: Call, wanted: Settings) -> dict[str, Any]:
 
 def _exported(module: Call, wanted: Settings) -> dict[str, Any]:
     """The login user fetches the copy. It is encrypted, and other users can neither list nor guess its path."""
+    from .._etcd.ship import export
+    from .._operations.rebuild import backup
+
     for left in Path(COPIES).glob(f"{COPY_PREFIX}*"):
         if not left.is_symlink() and time.time() - left.stat().st_mtime > ABANDONED_SECONDS:
             shutil.rmtree(left, ignore_errors=True)

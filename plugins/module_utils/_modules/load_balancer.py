@@ -15,7 +15,6 @@ from .._core.plan import Plan, Step
 from .._core.runner import Runner
 from .._etcd.access import CLIENT_PORT
 from .._kube import kubeconfig
-from .._kubeadm import kubelet_server
 from .._network.load_balancer import (
     act,
     check,
@@ -172,6 +171,8 @@ def _move_kubelet(runner: Runner, port: int, check_mode: bool) -> list[Step]:
     if now in ("", url, f"https://localhost:{port}"):
         return []
     if not check_mode:
+        from .._kubeadm import kubelet_server  # noqa: PLC0415 - slow to compile, and rarely needed
+
         kubelet_server.move(runner, url)
     return [Step("restart", "kubelet", f"it connects to {now} instead of this node's load balancer, {url}")]
 

@@ -13,7 +13,6 @@ from .._core.runner import Runner
 from .._host.files import program
 from .._host.files.model import ABSENT, secret_texts
 from .._host.files.transaction import Transaction
-from .._host.runtime import trial
 
 FILE_OPTIONS: dict[str, Any] = {
     "path": {"type": "path", "required": True},
@@ -37,7 +36,7 @@ SERVICE_OPTIONS: dict[str, Any] = {
     "optional": {"type": "bool", "default": False},
 }
 RUNTIME_OPTIONS: dict[str, Any] = {
-    "name": {"type": "str", "required": True, "choices": list(trial.CONFIGS)},
+    "name": {"type": "str", "required": True, "choices": ["containerd", "crio", "docker"]},
     "must_apply": {"type": "list", "elements": "list", "default": []},
     "adoption": {"type": "str", "choices": ["refuse", "accept"]},
 }
@@ -78,6 +77,8 @@ def _tested_by_runtime(transaction: Transaction, runtime: Mapping[str, Any] | No
     """Test the container runtime's configuration file if it changes; returns warnings."""
     if not runtime:
         return []
+    from .._host.runtime import trial  # noqa: PLC0415 - slow to compile, and rarely needed
+
     path = trial.CONFIGS[runtime["name"]]
     new = next((request.content for request in transaction.files if request.path == path), None)
     old = (transaction.observed.get(path, ABSENT).content or b"").decode(errors="replace")

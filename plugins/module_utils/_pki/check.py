@@ -29,6 +29,22 @@ from .expected_certificates import (
 from .model import Certificate, File
 from .served import Served, all_served
 
+# The options of cert_check for the files of a node, without any connection.
+OF_NODE = {
+    "warning": "30d,10%",
+    "critical": "7d,3%",
+    "ca_warning": "365d,10%",
+    "paths": [],
+    "endpoints": [],
+    "groups": [],
+    "api_server_names": [],
+    "node_addresses": [],
+    "served": False,
+    "timeout": 3.0,
+    "reference_time": 0.0,
+    "max_clock_offset": 60.0,
+}
+
 
 def check(options: Mapping[str, Any], now: datetime) -> dict[str, Any]:
     """Return certificates, verdict, counts and clock_offset; options are those of cert_check."""

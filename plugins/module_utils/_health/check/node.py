@@ -106,7 +106,7 @@ def _certificates(options: Mapping[str, Any]) -> list[dict[str, Any]]:
     """The rows of cert_check, without the fields that only its full report shows."""
     if not load.HAS_CRYPTOGRAPHY:
         raise KubeopsError("the Python library cryptography is missing on the node")
-    rows = check.check({**upgrades.CERTIFICATES, **options}, clock.now())["certificates"]
+    rows = check.check({**check.OF_NODE, **options}, clock.now())["certificates"]
     return [{name: row[name] for name in ("name", "path", "verdict", "reasons", "seconds_left")} for row in rows]
 
 

@@ -53,6 +53,9 @@ def collect(now: float) -> dict[str, dict[str, Any]]:
 
 
 def _crash(path: Path, now: float, given: Collection[str]) -> list[dict[str, Any]]:
+    with suppress(FileNotFoundError):  # most logs have none, and masking them is slow
+        if not logs.exit_reason(cri.log_lines(_crash_tail(path))):
+            return []
     lines = _lines(path, now, _crash_tail, given)
     reason = logs.exit_reason([line["text"] for line in lines])
     return [line for line in lines if line["text"] == reason][-1:]

@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from typing import Any, cast
 
-from ..._core import clock, files, side_by_side
+from ..._core import clock, files, side_by_side, simple_yaml
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
 from ..._etcd import usage
@@ -22,14 +22,12 @@ from ..._host import reboot, static_pods
 from ..._host.runtime import cri
 from ..._host.systemd import hold
 from ..._kube.api import API_SERVER_MANIFEST
-from ..._kubeadm import generate, journal, kubelet_settings, logs, own_etcd
+from ..._kubeadm import journal, kubelet_settings, logs, own_etcd
 from ..._kubeadm.output import redact
 from ..._kubeadm.privileged import privileged
 from ..._network.reachability import probe_reachability
 from ..._pki import check, load, policy
 from ..node_facts import probe_node
-from ..upgrade.node import CERTIFICATES
-from ..upgrade.settings import yaml_scalar
 from . import containers, disk, given_values, network, redaction, watches
 from .live import probe as live
 from .parts import Certificate, Etcd, Member
@@ -71,7 +69,7 @@ def collect(runner: Runner, options: Mapping[str, Any], survey: Callable[[], Any
         "uptime": lambda: round(now - reboot.started_at()),
         "held": lambda: list(filter(hold.is_held, UNITS)),
         "large_files": disk.collect,
-        "set_aside": lambda: static_pods.set_aside(generate.MANIFESTS),
+        "set_aside": lambda: static_pods.set_aside(redaction.CONTROL_PLANE),
         "cgroup_drivers": _cgroup_drivers,
         "network": lambda: network.collect(runner, options["peers"]),
         "live": lambda: live.collect(runner, options.get("endpoint", "")),
@@ -128,7 +126,7 @@ def _certificates() -> list[Certificate]:
     """Certificates that are broken, expired or about to expire."""
     if not load.HAS_CRYPTOGRAPHY:
         raise KubeopsError("the Python library cryptography is missing on the node")
-    rows = check.check(CERTIFICATES, clock.now())["certificates"]
+    rows = check.check(check.OF_NODE, clock.now())["certificates"]
     return [
         {
             "name": row["name"],
@@ -163,7 +161,7 @@ def _etcd() -> Etcd:
 
 def _cgroup_drivers() -> dict[str, str]:
     """The cgroup drivers that the kubelet and the container runtime use; empty if unknown."""
-    kubelet, runtime = yaml_scalar(kubelet_settings.config(), "cgroupDriver"), ""
+    kubelet, runtime = simple_yaml.scalar(kubelet_settings.config(), "cgroupDriver"), ""
     client = cri.local(containers.TIMEOUT)
     with suppress(KubeopsError):  # a runtime that is down is reported by the facts
         runtime = cri.containerd_driver(client.info().get("config", ""))

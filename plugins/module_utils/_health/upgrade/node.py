@@ -42,7 +42,6 @@ from .settings import (
     flag_value,
     kubelet_gates,
     kubelet_options,
-    yaml_scalar,
 )
 
 SECTIONS = ("binaries", "runtime", "cgroup", "disk", "services", "installation", "kubernetes")
@@ -50,20 +49,6 @@ CLIENT_CONFIGS = {
     "kube-controller-manager": f"{paths.KUBERNETES}/controller-manager.conf",
     "kube-scheduler": f"{paths.KUBERNETES}/scheduler.conf",
     "kubelet": paths.KUBELET_CONF,
-}
-CERTIFICATES = {
-    "warning": "30d,10%",
-    "critical": "7d,3%",
-    "ca_warning": "365d,10%",
-    "paths": [],
-    "endpoints": [],
-    "groups": [],
-    "api_server_names": [],
-    "node_addresses": [],
-    "served": False,
-    "timeout": 3.0,
-    "reference_time": 0.0,
-    "max_clock_offset": 60.0,
 }
 TIMEOUT_SECONDS = 60.0
 KUBEADM = "kubeadm"
@@ -139,8 +124,8 @@ def _running(
         "binaries": {name: found["version"] for name, found in (seen.get("binaries") or {}).items()},
         "runtime": seen.get("runtime") or {},
         "cgroup": (seen.get("cgroup") or {}).get("version", 0),
-        "cgroup_driver": yaml_scalar(kubelet, "cgroupDriver"),
-        "cgroup_v1_accepted": yaml_scalar(kubelet, "failCgroupV1") == "false",
+        "cgroup_driver": simple_yaml.scalar(kubelet, "cgroupDriver"),
+        "cgroup_v1_accepted": simple_yaml.scalar(kubelet, "failCgroupV1") == "false",
         "flags": {**{name: sorted(pod.arguments) for name, pod in pods.items()}, "kubelet": flag_names(options)},
         "gates": {
             **{name: feature_gates(pod.argument("feature-gates")) for name, pod in pods.items()},
@@ -197,7 +182,7 @@ def _certificates() -> dict[str, Any]:
     """The remaining validity of each certificate in seconds; certificates_note says why they could not be read."""
     if not load.HAS_CRYPTOGRAPHY:
         return {"certificates": [], "certificates_note": "the Python library cryptography is missing on the node"}
-    result = check.check(CERTIFICATES, clock.now())
+    result = check.check(check.OF_NODE, clock.now())
     rows = [
         {"name": row["name"], "path": row["path"], "verdict": row["verdict"], "seconds_left": row["seconds_left"]}
         for row in result["certificates"]

@@ -94,12 +94,6 @@ def feature_gates(value: str) -> dict[str, bool]:
     return {name.strip(): text.strip().lower() in ("true", "t", "1") for name, _equals, text in pairs}
 
 
-def yaml_scalar(document: str, key: str) -> str:
-    """A top-level scalar of a YAML document; empty if it is missing."""
-    value = simple_yaml.top_level(document, key)
-    return value if isinstance(value, str) else ""
-
-
 def yaml_gates(document: str) -> dict[str, bool]:
     """The mapping featureGates at the top of a YAML document."""
     gates = simple_yaml.top_level(document, "featureGates", simple_yaml.as_typed)

@@ -28,9 +28,9 @@ from ..._core import clock, files, http
 from ..._core.errors import KubeopsError
 from ..._core.ip import bracket
 from . import dns
-from .pods import NAME as SERVER
-from .pods import PORT
 
+# The name and the port of the test pods that answer.
+SERVER, PORT = "echo", 8080
 THREADS = 32
 SECONDS = 2.0
 PAUSE_SECONDS = 0.5

@@ -17,14 +17,16 @@ from ..._core.ip import bracket
 from ..._kube import startup_taint
 from ..._kube.api import MERGE_PATCH, ApiClient, object_path
 from ..state import get
+from . import paths
 from .judge import finding
 from .model import THREADS, VERIFIED_NETWORK, Condition, Node, pod_condition
 
 NAMESPACE = "kubeops-verify"
-NAME, CLIENT = "echo", "client"
+NAME, CLIENT = paths.SERVER, "client"
 LABEL = "app.kubernetes.io/name"
 MANAGED = {"app.kubernetes.io/managed-by": "kubeops"}
-PORT = 8080
+PORT = paths.PORT
+NETWORKING = "networking.k8s.io/v1"
 POLL_SECONDS = 0.5
 REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 
@@ -98,6 +100,7 @@ def create(
     """The namespace and its DaemonSets, after those of an earlier run are gone."""
     _require_gone(client, timeout)
     deploy(client, {"name": NAMESPACE}, image, only, roles)
+    allow_traffic(client, NAMESPACE)
 
 
 def deploy(
@@ -106,14 +109,18 @@ def deploy(
     """Create a namespace with this metadata, and in it a DaemonSet for each role."""
     created = client.create(object_path("namespaces", ""), {"metadata": metadata}) or {}
     priority = _priority_class(client, created["metadata"])
-    # Policy engines add a default-deny NetworkPolicy to new namespaces, and policies only ever add up.
-    spec = {"podSelector": {}, "policyTypes": ["Ingress", "Egress"], "ingress": [{}], "egress": [{}]}
-    with suppress(KubeopsError):  # a policy may forbid it, and most clusters do not need it
-        path = object_path("networkpolicies", "", metadata["name"], "networking.k8s.io/v1")
-        client.create(path, {"metadata": {"name": NAME}, "spec": spec})
     for role in roles:
         client.create(
             object_path("daemonsets", "", metadata["name"], "apps/v1"), daemon_set(image, only, role, priority)
+        )
+
+
+def allow_traffic(client: ApiClient, namespace: str) -> None:
+    """Policy engines add a default-deny NetworkPolicy to new namespaces, and policies only ever add up."""
+    spec = {"podSelector": {}, "policyTypes": ["Ingress", "Egress"], "ingress": [{}], "egress": [{}]}
+    with suppress(KubeopsError):  # a policy may forbid it, and most clusters do not need it
+        client.create(
+            object_path("networkpolicies", "", namespace, NETWORKING), {"metadata": {"name": NAME}, "spec": spec}
         )
 
 

@@ -8,11 +8,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any, TypedDict
 
-from ..._core import clock
+from ..._core import clock, simple_yaml
 from ..._core.ip import bracket
 from ..._kube.api import ApiClient, object_path
 from ..._kubeadm import kubelet_settings
-from ..upgrade.settings import yaml_scalar
 from . import probe
 from .pods import Pod
 
@@ -36,7 +35,7 @@ def read(api: ApiClient, rollout_seconds: float = 0) -> Targets:
     rollout_seconds: how long to wait for a rollout of CoreDNS, whose old pods would vanish during the test.
     """
     clock.until(lambda: not _rolling_out(api), rollout_seconds)
-    domain = yaml_scalar(kubelet_settings.config(), "clusterDomain") or "cluster.local"
+    domain = simple_yaml.scalar(kubelet_settings.config(), "clusterDomain") or "cluster.local"
     service = api.get(object_path("services", "kubernetes", "default")) or {}
     dns = _endpoints(api, SYSTEM, f"{probe.DNS_SERVICE},{probe.DNS_DEPLOYMENT}")
     pods = {end["targetRef"]["name"]: end for end, _part in dns if end.get("targetRef") and end.get("nodeName")}

@@ -18,6 +18,7 @@ from ..._core import clock, paths
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
 from ..._kube.api import ApiClient, object_path
+from ..._network.cni import policy_manifest
 from ..job import sample
 from . import pods, probe, targets
 from .model import pod_condition
@@ -79,11 +80,22 @@ def start(api: ApiClient, runner: Runner, image: str, names: Collection[str], ti
     try:
         only = [] if len(wanted) == len(known) else wanted
         found["services"] = _create(api, found["namespace"], image, only, lifetime)
+        if is_open := _may_be_isolated(api):
+            pods.allow_traffic(api, found["namespace"])
         _wait(api, found, wanted, timeout + pods.creation_seconds(len(wanted)))
+        if not is_open and _may_be_isolated(api):  # a policy engine has just added the cluster's first policy
+            pods.allow_traffic(api, found["namespace"])
         found["targets"] = targets.read(api, ROLLOUT_SECONDS)
     except KubeopsError as error:
         untested.update(dict.fromkeys(wanted, sample.short(f"the test pods cannot be created: {error.seen}")))
     return found
+
+
+def _may_be_isolated(api: ApiClient) -> bool:
+    """Whether the test pods need a policy. The first one makes our controller write rules for every new pod."""
+    listed = api.get(f"{object_path('networkpolicies', '', group=pods.NETWORKING)}?limit=1") or {}
+    ours = object_path("daemonsets", policy_manifest.NAME, policy_manifest.NAMESPACE, "apps/v1")
+    return bool(listed.get("items")) or api.get(ours) is None
 
 
 def _create(api: ApiClient, namespace: str, image: str, only: Sequence[str], lifetime: int) -> list[str]:

@@ -19,7 +19,6 @@ from ..._host.files import program as programs
 from ..._host.files.model import FileRequest, ServiceRequest
 from ..._host.files.transaction import Transaction
 from ..._kube.api import API_SERVER_MANIFEST
-from . import backup
 
 TIMER, KEYS_SERVICE = Path(unit.TIMER).name, Path(unit.KEYS_SERVICE).stem
 
@@ -74,6 +73,8 @@ def _files(wanted: Settings, version: str) -> list[FileRequest]:
         texts.update(unit.files(wanted["interval"], wanted["delay"]))
         texts[unit.SERVICE] += f"# Program: {version}\n"
     if wanted["external"]:
+        from . import backup  # noqa: PLC0415 - slow to compile, and rarely needed
+
         texts[unit.RECIPIENTS] = "".join(f"{key}\n" for key in backup.audience(wanted).recipients)
         texts[unit.KEYS_SERVICE] = f"{unit.KEYS_UNIT}# Program: {version}\n"
     private = FileRequest(unit.SETTINGS, settings.text(wanted), mode=0o600, secret=True, backup=False)

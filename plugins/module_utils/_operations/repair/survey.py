@@ -22,7 +22,7 @@ from ..._host.runtime import cri, ownership
 from ..._host.runtime.model import RUNTIMES
 from ..._host.systemd.probe import read_units
 from ..._kube import static_pod
-from ..._kubeadm import journal, kubelet_settings, local_health, lost_manifests, probe
+from ..._kubeadm import journal, kubelet_settings, local_health, probe
 from ..._network.cni import bridge
 from ..._network.load_balancer.model import CHECK_SCRIPT, FIRST_STATES, HAPROXY_CONFIG, KEEPALIVED_CONFIG
 from . import credentials, in_vain, installed
@@ -221,7 +221,7 @@ def _kubeadm_files(pods: Iterable[str]) -> Iterator[Difference]:
         path = str(static_pods.manifest(name))
         if problem := _unreadable(path):
             yield Difference(path, problem, name, GENERATE)
-        elif not lost_manifests.is_pod(static_pods.manifest_text(name)):
+        elif not static_pod.is_pod(static_pods.manifest_text(name)):
             yield Difference(path, "is not a valid Pod", name, GENERATE, damaged=False)
         yield from (Difference(one, why, name, COPY) for one in _named_files(name) if (why := _unreadable(one)))
 

@@ -190,7 +190,7 @@ class Wanted:
         if self.peer.get("documents"):
             return ""
         texts = {one: static_pods.manifest_text(one) for one in self.manifests}
-        unusable = [one for one, text in texts.items() if one == name or not lost_manifests.is_pod(text)]
+        unusable = [one for one, text in texts.items() if one == name or not static_pod.is_pod(text)]
         refusals = lost_manifests.plan(self.manifests, texts, unusable, self.cluster.version).refusals
         with suppress(Unreadable):
             refusals += lost_manifests.other_subnet(self.cluster.service_subnet)
@@ -234,7 +234,7 @@ def like_peer(name: str, generated: str, peer: Mapping[str, Any], node: config.N
     """The healthy peer's manifest for this node, if it has settings that kubeadm does not know of (pure)."""
     text = upgrade_trial.rolled_back(str(peer.get("manifests", {}).get(name, "")))
     # A node is its own peer if its API server and etcd work. That says nothing about its other manifests.
-    if not lost_manifests.is_pod(text) or (peer["name"] == node.name and name not in (ETCD, API_SERVER)):
+    if not static_pod.is_pod(text) or (peer["name"] == node.name and name not in (ETCD, API_SERVER)):
         return generated
     address = static_pod.parse(peer["manifests"][API_SERVER]).argument("advertise-address")
     lines = (

@@ -13,13 +13,12 @@ from datetime import timedelta
 from pathlib import Path
 from typing import Any
 
-from ..._core import clock, files, paths
+from ..._core import clock, files, paths, simple_yaml
 from ..._core.errors import KubeopsError
 from ..._core.plan import Step
 from ..._health.system_objects import config_maps
 from ..._health.system_objects.addon_probe import WORKLOADS
 from ..._health.system_objects.model import COREFILE, KUBEADM_CONFIG, Key
-from ..._health.upgrade.settings import yaml_scalar
 from ..._host import static_pods
 from ..._kube import kubeconfig, static_pod, upgrade_trial, workload
 from ..._kube.api import ApiClient, object_path
@@ -45,7 +44,7 @@ def machine() -> Machines:
         ca=_authority(manifest, "client-ca-file", "ca.crt"),
         front_proxy_ca=_authority(manifest, "requestheader-client-ca-file", "front-proxy-ca.crt"),
         # During a migration, the stored driver is not that of every node.
-        cgroup_driver="" if Path(paths.MIGRATION).exists() else yaml_scalar(kubelet, "cgroupDriver"),
+        cgroup_driver="" if Path(paths.MIGRATION).exists() else simple_yaml.scalar(kubelet, "cgroupDriver"),
     )
 
 

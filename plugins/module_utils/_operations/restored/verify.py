@@ -10,11 +10,10 @@ from collections.abc import Collection, Mapping
 from contextlib import suppress
 from typing import Any
 
-from ..._core import clock
+from ..._core import clock, simple_yaml
 from ..._core.errors import KubeopsError
 from ..._health.diagnosis import cluster
 from ..._health.system_objects import addon_probe
-from ..._health.upgrade.settings import yaml_scalar
 from ..._health.verify import paths
 from ..._kube import api_object
 from ..._kube.api import ApiClient, object_path
@@ -71,7 +70,7 @@ def services(targets: Mapping[str, Any], timeout: float) -> None:
     One of them is enough, because a NetworkPolicy may admit only pods, or block that pod.
     """
     config = kubelet_settings.config()
-    domain = yaml_scalar(config, "clusterDomain") or "cluster.local"
+    domain = simple_yaml.scalar(config, "clusterDomain") or "cluster.local"
     options = {**targets, "dns_name": f"kubernetes.default.svc.{domain}", "patience": 0}
     options["dns_address"] = first_nameserver(targets["dns_address"], config)
 

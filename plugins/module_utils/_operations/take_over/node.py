@@ -11,11 +11,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from ..._core import clock, files, paths
+from ..._core import clock, files, paths, simple_yaml
 from ..._core.errors import KubeopsError, Refusal
 from ..._core.plan import Plan, Refused, Step, named_diff
 from ..._core.runner import Runner
-from ..._health.upgrade.settings import yaml_scalar
 from ..._host.runtime import ownership, toml
 from ..._host.runtime.files import CERTS_DIR
 from ..._host.systemd import environment
@@ -38,7 +37,7 @@ CLIENTS_SECONDS = 120.0
 def observe(runner: Runner) -> dict[str, Any]:
     """Kubespray's settings on this node. A part that has been taken over is None."""
     theirs, text = model.was_kubesprays(), files.read_text(KUBELET_CONFIG) or ""
-    kubelet = {"config": text, "bound": plan.is_bound(_flags(), yaml_scalar(text, "address"))}
+    kubelet = {"config": text, "bound": plan.is_bound(_flags(), simple_yaml.scalar(text, "address"))}
     return {
         "kubespray": theirs,
         "kubelet": kubelet if text and Path(paths.KUBESPRAY_KUBELET_FLAGS).exists() else None,
@@ -108,7 +107,7 @@ def _plan_kubelet(request: Request) -> Plan:
     refusals = list(plan.kubelet_refusals(files.read_text(LOCAL_KUBELET_UNIT) or "", flags))
     if not Path(BIN_DIR, "kubelet").exists():
         refusals.append(Refused("take_over.variant", f"the kubelet is not in {BIN_DIR}", "", "move it there"))
-    text = plan.flags_file(flags, _flags(paths.KUBELET_FLAGS), yaml_scalar(config, "address"))
+    text = plan.flags_file(flags, _flags(paths.KUBELET_FLAGS), simple_yaml.scalar(config, "address"))
     texts = {paths.KUBELET_CONFIG: config, paths.KUBELET_FLAGS: text, **request.unit_files, LOCAL_KUBELET_UNIT: None}
     step = Step("restart", "kubelet", "it gets kubeadm's unit and files, with its current settings", texts)
     diff = named_diff(paths.KUBELET_FLAGS, files.read_text(paths.KUBELET_FLAGS) or "", text)

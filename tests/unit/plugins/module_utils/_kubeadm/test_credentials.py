@@ -13,6 +13,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors impor
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import (
     config,
     credentials,
+    revocation,
 )
 
 
@@ -99,5 +100,5 @@ def test_which_certificates_are_revoked(uploaded_by: str, owner: str, deleted: l
     api = SimpleNamespace(
         get=lambda _: secret, delete=asked.append, delete_unchanged=lambda path, _: asked.append(path)
     )
-    credentials.revoke(cast(Any, api), "abcdef", certificates=True, owner=owner)
+    revocation.revoke(cast(Any, api), "abcdef", certificates=True, owner=owner)
     assert [path.rpartition("/")[2] for path in asked] == ["bootstrap-token-abcdef", *deleted]

@@ -30,7 +30,7 @@ WANTED = {"etcd": (FIXTURES / "1.36.3" / "etcd.yaml").read_text(), "kube-apiserv
     ],
 )
 def test_what_is_a_pod(text, valid):
-    assert lost_manifests.is_pod(text) == valid
+    assert static_pod.is_pod(text) == valid
 
 
 @pytest.mark.parametrize(

@@ -11,14 +11,14 @@ import pytest
 import yaml
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.upgrade import node
-from ansible_collections.kubeops.cluster.plugins.module_utils._health.upgrade.node import CERTIFICATES
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.generate import Generated
+from ansible_collections.kubeops.cluster.plugins.module_utils._pki.check import OF_NODE
 from ansible_collections.kubeops.cluster.plugins.modules import cert_check
 
 
 def test_the_check_of_certificates_gets_every_option() -> None:
     options = yaml.safe_load(cert_check.DOCUMENTATION)["options"]
-    assert set(CERTIFICATES) == set(options) - {"fail_on"}
+    assert set(OF_NODE) == set(options) - {"fail_on"}
 
 
 OWN, CLUSTERS = "featureGates:\n  Own: true\n", "featureGates:\n  Clusters: true\nfailCgroupV1: false\n"

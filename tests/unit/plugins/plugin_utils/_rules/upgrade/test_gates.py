@@ -9,6 +9,7 @@ from datetime import date
 from typing import Any
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._core import simple_yaml
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.upgrade import settings
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.upgrade.assemble import Seen
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.upgrade.cluster import (
@@ -692,7 +693,7 @@ def test_settings() -> None:
     document = "authentication: {}\nfailCgroupV1: false\nfeatureGates:\n  A: true\n  B: false\nfileCheck: 0s\n"
     assert settings.yaml_gates(document) == {"A": True, "B": False}
     assert settings.yaml_gates("a: b\n") == {}
-    assert settings.yaml_scalar(document, "failCgroupV1") == "false"
+    assert simple_yaml.scalar(document, "failCgroupV1") == "false"
 
 
 @pytest.mark.parametrize(
@@ -731,7 +732,7 @@ def test_feature_gates_of_a_document(document: str, gates: dict[str, bool]) -> N
     ],
 )
 def test_scalar_of_a_document(document: str, address: str) -> None:
-    assert settings.yaml_scalar(document, "address") == address
+    assert simple_yaml.scalar(document, "address") == address
 
 
 def test_later_configurations_and_flags_win() -> None:
