@@ -4,6 +4,8 @@ major_changes:
   - >-
     New clusters with flannel enforce NetworkPolicies. Existing clusters keep what they have until you set
     ``kubeops_network_policies`` to ``true`` and run ``create_cluster``.
+bugfixes:
+  - With flannel, a NetworkPolicy rule whose named ports match no pod allows nothing. It used to allow all ports.
 breaking_changes:
   - >-
     The nodes of a new flannel cluster need the image ``docker.io/cloudnativelabs/kube-router``. Run ``build_bundle``

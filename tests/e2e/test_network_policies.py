@@ -88,6 +88,12 @@ def test_an_egress_rule_does_not_allow_ingress(cluster: Cluster, server: str) ->
     assert_reached_from(cluster, server)
 
 
+def test_a_named_port_that_no_pod_has_allows_nothing(cluster: Cluster, server: str) -> None:
+    near, far = ({"from": [{"podSelector": {"matchLabels": {"name": name}}}]} for name in ("near", "far"))
+    policy(cluster, "named", ingress=[{**near, "ports": [{"port": "missing"}]}, far])
+    assert_reached_from(cluster, server, "far")
+
+
 def test_a_pod_is_isolated_from_its_start_and_after_a_reboot(cluster: Cluster, server: str) -> None:
     early = {"matchLabels": {"name": "early"}}
     policy(cluster, "early", podSelector=early, policyTypes=["Egress"])

@@ -19,8 +19,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock
-from ansible_collections.kubeops.cluster.plugins.module_utils._kube.api import object_path
-from ansible_collections.kubeops.cluster.plugins.module_utils._network.cni import policies as enforcement
+from ansible_collections.kubeops.cluster.plugins.module_utils._kube.api import MERGE_PATCH, object_path
 from ansible_collections.kubeops.cluster.plugins.module_utils._network.cni import policy_manifest
 from ansible_collections.kubeops.cluster.plugins.module_utils._network.cni.policy_scripts import COMMENT_LENGTH
 
@@ -45,6 +44,7 @@ PEERS: list[Object] = [
     {"ipBlock": {"cidr": "fd00:2::/64"}},
 ]
 PORT_RULES: list[Object] = [{"port": 80}, {"port": 81}, {"port": 81, "endPort": 90}, {"port": 80, "protocol": "UDP"}]
+UNRESOLVED: Object = {"port": "typo"}
 
 
 @pytest.fixture(scope="module")
@@ -109,7 +109,9 @@ def allows(policies: tuple[Object, ...], direction: str, pod: Pod, other: Pod, f
         return selects(spaces, {NAME: other.namespace}) and selects(peer.get("podSelector", {}), other.labels)
 
     def has_port(entry: Object) -> bool:
-        return "protocol" not in entry and bool(entry["port"] <= port <= entry.get("endPort", entry["port"]))
+        if "protocol" in entry or entry == UNRESOLVED:
+            return False
+        return bool(entry["port"] <= port <= entry.get("endPort", entry["port"]))
 
     specs = [item["spec"] for item in policies if item["metadata"]["namespace"] == pod.namespace]
     specs = [spec for spec in specs if direction.title() in spec["policyTypes"]]
@@ -197,18 +199,41 @@ def test_a_post_start_hook_has_what_the_policies_allow(cluster: Cluster, pods: l
 
 
 @pytest.mark.parametrize("direction", SIDES)
-def test_named_ports_that_open_all_ports_are_reported(cluster: Cluster, pods: list[Pod], direction: str) -> None:
+@pytest.mark.parametrize("name", ["named", "n" * 253], ids=["short", "longest"])
+def test_an_unresolved_port_allows_nothing(cluster: Cluster, pods: list[Pod], direction: str, name: str) -> None:
+    """The rules without ports look the same to iptables, and must stay."""
+    side = SIDES[direction]
+    rules = [{side: PEERS[4:5], "ports": [UNRESOLVED]}] * 10 + [{side: [PEERS[2], PEERS[6]], "ports": []}]
+    spec = {"policyTypes": [direction.title()], direction: rules}
+    enforce(cluster, pods, *(policy(name, namespace, **spec) for namespace in NAMESPACES))
+
+
+def test_a_port_stops_resolving(cluster: Cluster, pods: list[Pod]) -> None:
     ports = [{"name": "http", "containerPort": PORTS[0]}]
-    named = cluster.report(cluster.sandbox(cluster.nodes[0], "shop", f"named-{direction}", ports=ports))
-    path = object_path("networkpolicies", "", "shop", "networking.k8s.io/v1")
-    attempts = [(pods[0], named.addresses[0], port) for port in PORTS]
-    for port, is_open in (("http", False), ("typo", True), (PORTS[0], False)):
-        cluster.api.delete(path)
-        rule = {SIDES[direction]: PEERS[:1], "ports": [{"port": port}]}
-        cluster.api.create(path, policy("named", policyTypes=[direction.title()], **{direction: [rule]}))
-        time.sleep(2)
-        assert clock.until(lambda wanted=[True, is_open]: connected(attempts) == wanted, SECONDS, 0)
-        assert enforcement.observe(cluster.api)["unresolved"] == ["shop/named"] * is_open
+    enforce(cluster, pods)
+    named = cluster.report(cluster.sandbox(cluster.nodes[0], "shop", "named", ports=ports))
+    spec = {"policyTypes": ["Ingress"], "ingress": [{"from": PEERS[:1], "ports": [{"port": "http"}]}]}
+    cluster.api.create(object_path("networkpolicies", "", "shop", "networking.k8s.io/v1"), policy("named", **spec))
+    attempts = [(pods[0], server.addresses[0], port) for server in (named, pods[1]) for port in PORTS]
+    assert clock.until(lambda: connected(attempts) == [True, False, False, False], SECONDS, 0)
+    cluster.set_status(named, phase="Succeeded")
+    for _ in range(60):
+        assert not any(connected(attempts[2:], 0.05))
+
+
+def test_rules_stay_until_the_api_confirms_new_ones(cluster: Cluster, pods: list[Pod]) -> None:
+    """Only new connections to the API fail, so kube-router still sees the change."""
+    enforce(cluster, pods, policy("own", policyTypes=["Ingress"], ingress=[{"from": PEERS[:1], "ports": []}]))
+    path = object_path("networkpolicies", "own", "shop", "networking.k8s.io/v1")
+    block, network = "OUTPUT -o api -p tcp --syn -j REJECT", pods[0].node.network
+    network.sh(f"iptables -I {block}")
+    try:
+        cluster.api.patch(path, {"spec": {"ingress": [{"from": PEERS[:1], "ports": [UNRESOLVED]}]}}, MERGE_PATCH)
+        time.sleep(3)
+        assert talks(pods[0], pods[1]) == {True}
+    finally:
+        network.sh(f"iptables -D {block}")
+    assert clock.until(lambda: talks(pods[0], pods[1]) == {False}, SECONDS, 0)
 
 
 @pytest.mark.parametrize("stopped", [["controller"], ["controller", "guard"]], ids="+".join)

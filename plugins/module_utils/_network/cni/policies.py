@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping
 from typing import Any, TypedDict
 
 from ..._core import clock
@@ -15,7 +15,6 @@ from ..._core.finding import some
 from ..._kube import api_object
 from ..._kube.api import ApiClient, object_path
 from ..._kube.apply.kubectl import Kubectl
-from ..._kube.drain.model import selected
 from . import installed, policy_manifest
 from .policy_manifest import LABEL, NAME, NAMESPACE
 from .policy_scripts import COMMENT_LENGTH
@@ -29,7 +28,6 @@ DAEMON_SET = object_path("daemonsets", NAME, NAMESPACE, "apps/v1")
 PODS = f"{object_path('pods', '', NAMESPACE)}?labelSelector={LABEL}%3D{NAME}"
 NODES = object_path("nodes", "")
 STOP_SECONDS = 120.0
-_POD_FIELDS = ("metadata.labels", "spec.hostNetwork", "spec.containers.ports", "status.phase", "status.podIP")
 # flannel's Helm chart adds the first to its own pods.
 _CONTROLLERS = re.compile(r"(?:^|/)(kube-network-policies|kube-router)(?:[:@]|$)")
 
@@ -38,7 +36,7 @@ class Enforcement(TypedDict):
     """installed: whether the cluster has the collection's controller. others: what else enforces policies.
 
     new: no pod network has ever run. namespaces: those with a policy that restricts something.
-    mixed: the policies that the controller enforces only in part. unresolved: see allows_all_ports.
+    mixed: the policies that the controller enforces only in part.
     down: by Ready Linux node, why the controller is not running there. windows: the Windows nodes.
     """
 
@@ -48,7 +46,6 @@ class Enforcement(TypedDict):
     new: bool
     namespaces: list[str]
     mixed: list[str]
-    unresolved: list[str]
     down: dict[str, str]
     windows: list[str]
 
@@ -70,7 +67,6 @@ def observe(api: ApiClient) -> Enforcement:
         "new": not networks and not any(map(_had_flannel, nodes)),
         "namespaces": sorted({item["metadata"]["namespace"] for item in policies if restricts(item["spec"])}),
         "mixed": ["{namespace}/{name}".format(**item["metadata"]) for item in policies if mixes_directions(item)],
-        "unresolved": _unresolved(api, policies) if ours else [],
         "down": down(filter(api_object.is_ready, nodes), api.items(PODS)) if ours else {},
         "windows": [node["metadata"]["name"] for node in nodes if _is_windows(node)],
     }
@@ -99,56 +95,6 @@ def mixes_directions(policy: Object) -> bool:
     """Whether the name leaves no room in a rule's comment for the direction, which the controller needs (pure)."""
     comment = "{namespace}/{name} ".format(**policy["metadata"])
     return len(policy["spec"].get("policyTypes", ())) > 1 and len(comment) >= COMMENT_LENGTH
-
-
-def _unresolved(api: ApiClient, policies: Iterable[Object]) -> list[str]:
-    suspects = [item for item in policies if _rules_with_named_ports(item["spec"])]
-    if not suspects:
-        return []
-    pods = api.items(object_path("pods", ""), _POD_FIELDS)
-    pods = [pod for pod in pods if pod["status"]["phase"] not in ("Succeeded", "Failed")]
-    pods = [pod for pod in pods if pod["status"].get("podIP") and not pod["spec"].get("hostNetwork")]
-    labels = {item["metadata"]["name"]: _labels(item) for item in api.items(object_path("namespaces", ""))}
-    found = (item for item in suspects if allows_all_ports(item, pods, labels))
-    return ["{namespace}/{name}".format(**item["metadata"]) for item in found]
-
-
-def _labels(item: Object) -> dict[str, str]:
-    return dict(item["metadata"].get("labels") or {})
-
-
-def _rules_with_named_ports(spec: Object) -> list[tuple[str, Object]]:
-    return [
-        (side, rule)
-        for direction, side in (("Ingress", "from"), ("Egress", "to"))
-        if direction in spec.get("policyTypes", ())
-        for rule in spec.get(direction.lower()) or ()
-        if rule.get(side) and rule.get("ports") and all(isinstance(port.get("port"), str) for port in rule["ports"])
-    ]
-
-
-def allows_all_ports(policy: Object, pods: Sequence[Object], namespaces: Mapping[str, dict[str, str]]) -> bool:
-    """Whether a rule between pods has only named ports that none of its destinations has (pure).
-
-    kube-router writes it exactly as a rule without ports (processIngressRules and processEgressRules). It does not
-    read the ports of init containers (grabNamedPortFromPod). namespaces: the labels of each.
-    """
-
-    def pods_of(peer: Object) -> list[Object]:
-        spaces = [policy["metadata"]["namespace"]]
-        if "namespaceSelector" in peer:
-            spaces = [name for name, labels in namespaces.items() if selected(peer["namespaceSelector"], labels)]
-        inside = (pod for pod in pods if pod["metadata"]["namespace"] in spaces)
-        return [pod for pod in inside if selected(peer.get("podSelector", {}), _labels(pod))]
-
-    targets = pods_of(policy["spec"])
-    for side, rule in _rules_with_named_ports(policy["spec"]):
-        peers = [pod for peer in rule[side] if "ipBlock" not in peer for pod in pods_of(peer)]
-        containers = (item for pod in (peers if side == "to" else targets) for item in pod["spec"]["containers"])
-        offered = {(port.get("name"), port["protocol"]) for item in containers for port in item.get("ports", ())}
-        if targets and peers and offered.isdisjoint((port["port"], port["protocol"]) for port in rule["ports"]):
-            return True
-    return False
 
 
 def down(nodes: Iterable[Object], pods: Iterable[Object]) -> dict[str, str]:

@@ -102,7 +102,11 @@ def _pod(image: str, args: Sequence[str]) -> dict[str, Any]:
         "image": image,
         "command": ["sh", "-c", scripts.CONTROLLER, "kube-router"],
         "args": list(args),
-        "env": [node, *_env(RUN=MARKER, HOLD=_HOLD, RESTORE=scripts.RESTORE, SPLIT=scripts.SPLIT)],
+        "env": [
+            node,
+            *_env(RUN=MARKER, HOLD=_HOLD, RESTORE=scripts.RESTORE, SPLIT=scripts.SPLIT),
+            *_env(NAMESPACES=scripts.NAMESPACES, HASHES=scripts.HASHES, CONFIRMED=scripts.CONFIRMED),
+        ],
         "resources": {"requests": {"cpu": "25m", "memory": "64Mi"}},
         "securityContext": _security("NET_ADMIN", "NET_RAW"),
         "readinessProbe": {**health, "periodSeconds": 2, "timeoutSeconds": 5, "failureThreshold": 10},

@@ -44,13 +44,88 @@ END {
 }
 """
 
+# kube-router writes a rule whose named ports match no pod exactly as a rule without ports. So a rule with two IP sets
+# and no protocol is kept only if the API confirms that it has no ports.
+_PORTLESS = r"""
+function is_portless() { return $1 == "-A" && /--match-set .* --match-set / && !/ -p / }
+"""
+
+# Prints the namespaces in which this node's pods have such rules, with commas between them.
+_NAMESPACES = r"""
+is_portless() { split($0, part, "[\"/]"); namespace[$2] = part[2] }
+$1 == "-I" && ($NF in namespace) && !seen[namespace[$NF]]++ { printf "%s%s", comma, namespace[$NF]; comma = "," }
+"""
+NAMESPACES = _PORTLESS + _NAMESPACES
+
+# Reads lists of policies as indented JSON. For each rule without ports, it prints the hashes that name the IP sets of
+# its peers (hashedName in names.go).
+HASHES = r"""
+function field(text) { return length(text) ":" text }
+BEGIN { sides["ingress"] = "src"; sides["egress"] = "dst" }
+{ depth = match($0, /[^ ]/) - 1; split($0, part, "\"") }
+depth == 8 { value[part[2]] = part[4]; side = sides[part[2]]; rule = 0 }
+!side { next }
+depth == 12 && part[2] == "ports" { has_ports = 1 }
+depth == 16 && part[2] ~ /Selector$/ { kinds["pod"] = 1 }
+depth == 16 && part[2] == "ipBlock" { kinds["ipblock"] = 1 }
+depth == 10 && /[}]/ {
+  identity = field(value["namespace"]) field(value["name"]) field(rule "") field(family)
+  if (!has_ports) for (kind in kinds) { printf "%s", (field(side "-" kind) identity) | "sha256sum"; close("sha256sum") }
+  rule++; has_ports = 0; split("", kinds)
+}
+"""
+
+# Reads those hashes and then the rules, and prints the rules to keep. A set's name ends with its hash in base32.
+_CONFIRMED = r"""
+function base32(hex,  digit, bits, unit, text) {
+  for (digit = 1; digit <= 20; digit++) {
+    bits = bits * 16 + index("0123456789abcdef", substr(hex, digit, 1)) - 1
+    if (digit % 5) continue
+    for (unit = 32768; unit >= 1; unit /= 32) {
+      text = text substr("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567", int(bits / unit) + 1, 1); bits %= unit
+    }
+  }
+  return text
+}
+/^[0-9a-f]+  -$/ { confirmed[base32($1)] = 1; next }
+is_portless() {
+  for (number = 1; number < NF; number++) {
+    if ($number == "--match-set" && (substr($(number + 1), length($(number + 1)) - 15) in confirmed)) print
+  }
+  next
+}
+NF
+"""
+CONFIRMED = _PORTLESS + _CONFIRMED
+
+_API = r"""set -e
+account=/var/run/secrets/kubernetes.io/serviceaccount server=$KUBERNETES_SERVICE_HOST
+case $server in *:*) server="[$server]" ;; esac
+
+request() {
+  echo "Authorization: Bearer $(cat $account/token)" |
+    curl -gsS --connect-timeout 1 --max-time 3 --cacert $account/ca.crt -H @- \
+      "https://$server:$KUBERNETES_SERVICE_PORT$@"
+}
+"""
+
 # Precedes iptables-restore and ip6tables-restore in kube-router's PATH. A pod is held again before it loses its rules.
 # An update of the guard that has already begun would release it, so this waits for that. The image has no flock.
-RESTORE = r"""#!/bin/sh
-set -e -o pipefail
+# While the API is unreachable, the old rules stay. kube-router does not repeat a failed sync, so this tries until the
+# next one is due (--iptables-sync-period). Waiting longer would fail the liveness probe.
+_RESTORE = r"""set -o pipefail
 PATH=${PATH#*:} program=${0##*/}
 [ "$1" != --help ] || exec "$program" "$@"
-rules=$(awk -v judged="$RUN/$program.new" "$SPLIT")
+rules=$(cat) hashes= family=IPv4 deadline=$(($(date +%s) + 300))
+[ "$program" = iptables-restore ] || family=IPv6
+namespaces=$(printf '%s\n' "$rules" | awk "$NAMESPACES")
+policies="/apis/networking.k8s.io/v1/namespaces/{$namespaces}/networkpolicies?pretty=true"
+while [ "$namespaces" ]; do
+  hashes=$(request "$policies" --no-globoff -f --fail-early --max-time 10 | awk -v family=$family "$HASHES") && break
+  [ "$(date +%s)" -lt $deadline ] || exit 1
+  sleep 1
+done
+rules=$(printf '%s\n' "$hashes" "$rules" | awk "$CONFIRMED" | awk -v judged="$RUN/$program.new" "$SPLIT")
 judged=$RUN/$program.judged
 lost=$(awk 'FILENAME ~ /new$/ { kept[$0] } $1 == "pod" && !($0 in kept)' "$RUN/$program.new" "$judged" 2>/dev/null) || :
 if [ "$lost" ]; then
@@ -67,17 +142,7 @@ printf '%s\n' "$rules" | "$program" "$@"
 mv "$RUN/$program.new" "$judged"
 touch "$RUN/changed"
 """
-
-_API = r"""set -e
-account=/var/run/secrets/kubernetes.io/serviceaccount server=$KUBERNETES_SERVICE_HOST
-case $server in *:*) server="[$server]" ;; esac
-
-request() {
-  echo "Authorization: Bearer $(cat $account/token)" |
-    curl -gsS --connect-timeout 1 --max-time 3 --cacert $account/ca.crt -H @- \
-      "https://$server:$KUBERNETES_SERVICE_PORT$@"
-}
-"""
+RESTORE = "#!/bin/sh\n" + _API + _RESTORE
 
 # A connection that begins before kube-proxy's rules exist would hang for 30 seconds, while flannel waits.
 _CONTROLLER = r"""trap exit TERM

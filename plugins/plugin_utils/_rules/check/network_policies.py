@@ -65,13 +65,6 @@ def _gaps(found: Enforcement, seen: Seen) -> Iterator[Finding]:
         )
         fix = f"shorten each namespace and name to {COMMENT_LENGTH - 3} characters in all"
         yield Finding("network.policies_mixed", ERROR, message, fix, CLUSTER)
-    if found["unresolved"]:
-        message = (
-            "a rule of these NetworkPolicies has only named ports that none of its destination pods has, so it allows "
-            f"all ports: {some(found['unresolved'], 10)}"
-        )
-        fix = "replace the names of the ports with their numbers"
-        yield Finding("network.policies_named_ports", ERROR, message, fix, CLUSTER)
     if found["installed"] and found["namespaces"] and found["windows"]:
         message = "NetworkPolicies do not apply to pods on Windows nodes"
         fix = "keep pods that need isolation on Linux nodes"

@@ -27,7 +27,7 @@ FLANNEL = "ghcr.io/flannel-io/flannel:v0.28.9"
 
 def enforcement(**given: Any) -> Any:
     empty = {"installed": False, "others": [], "new": False, "namespaces": [], "down": {}, "windows": []}
-    return {"networks": ["flannel"], "mixed": [], "unresolved": [], **empty, **given}
+    return {"networks": ["flannel"], "mixed": [], **empty, **given}
 
 
 @pytest.mark.parametrize(
@@ -136,7 +136,6 @@ def test_a_policy_that_allows_everything_needs_no_enforcement(spec: dict[str, An
         ({"namespaces": ["shop"], "installed": True}, (), "ok"),
         ({"namespaces": ["shop"], "installed": True, "down": {"w1": "CrashLoopBackOff"}}, (), "error"),
         ({"namespaces": ["shop"], "installed": True, "mixed": ["shop/web"]}, (), "error"),
-        ({"namespaces": ["shop"], "installed": True, "unresolved": ["shop/web"]}, (), "error"),
         ({"installed": True, "down": {"w1": "CrashLoopBackOff"}}, (), "warning"),
         ({"namespaces": ["shop"], "installed": True, "windows": ["win1"]}, (), "warning"),
     ],
