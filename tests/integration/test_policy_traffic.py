@@ -223,17 +223,17 @@ def test_a_port_stops_resolving(cluster: Cluster, pods: list[Pod]) -> None:
 
 def test_rules_stay_until_the_api_confirms_new_ones(cluster: Cluster, pods: list[Pod]) -> None:
     """Only new connections to the API fail, so kube-router still sees the change."""
-    enforce(cluster, pods, policy("own", policyTypes=["Ingress"], ingress=[{"from": PEERS[:1], "ports": []}]))
-    path = object_path("networkpolicies", "own", "shop", "networking.k8s.io/v1")
+    enforce(cluster, pods, policy("later", policyTypes=["Ingress"]))
+    path = object_path("networkpolicies", "later", "shop", "networking.k8s.io/v1")
     block, network = "OUTPUT -o api -p tcp --syn -j REJECT", pods[0].node.network
     network.sh(f"iptables -I {block}")
     try:
-        cluster.api.patch(path, {"spec": {"ingress": [{"from": PEERS[:1], "ports": [UNRESOLVED]}]}}, MERGE_PATCH)
+        cluster.api.patch(path, {"spec": {"ingress": [{"from": PEERS[:1]}]}}, MERGE_PATCH)
         time.sleep(3)
-        assert talks(pods[0], pods[1]) == {True}
+        assert talks(pods[0], pods[1]) == {False}
     finally:
         network.sh(f"iptables -D {block}")
-    assert clock.until(lambda: talks(pods[0], pods[1]) == {False}, SECONDS, 0)
+    assert clock.until(lambda: talks(pods[0], pods[1]) == {True}, SECONDS, 0)
 
 
 @pytest.mark.parametrize("stopped", [["controller"], ["controller", "guard"]], ids="+".join)

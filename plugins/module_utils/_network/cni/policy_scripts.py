@@ -45,14 +45,32 @@ END {
 """
 
 # kube-router writes a rule whose named ports match no pod exactly as a rule without ports. So a rule with two IP sets
-# and no protocol is kept only if the API confirms that it has no ports.
+# and no protocol is kept only if the API confirms that it has no ports. The input is such hashes, and then the rules.
+# A set's name ends with its hash in base32.
 _PORTLESS = r"""
-function is_portless() { return $1 == "-A" && /--match-set .* --match-set / && !/ -p / }
+function base32(hex,  digit, bits, unit, text) {
+  for (digit = 1; digit <= 20; digit++) {
+    bits = bits * 16 + index("0123456789abcdef", substr(hex, digit, 1)) - 1
+    if (digit % 5) continue
+    for (unit = 32768; unit >= 1; unit /= 32) {
+      text = text substr("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567", int(bits / unit) + 1, 1); bits %= unit
+    }
+  }
+  return text
+}
+/^[0-9a-f]+  -$/ { confirmed[base32($1)] = 1; next }
+function is_doubtful(  number) {
+  if ($1 != "-A" || !/--match-set .* --match-set / || / -p /) return 0
+  for (number = 1; number < NF; number++) {
+    if ($number == "--match-set" && (substr($(number + 1), length($(number + 1)) - 15) in confirmed)) return 0
+  }
+  return 1
+}
 """
 
-# Prints the namespaces in which this node's pods have such rules, with commas between them.
+# Prints the namespaces in which this node's pods have rules that are not confirmed, with commas between them.
 _NAMESPACES = r"""
-is_portless() { split($0, part, "[\"/]"); namespace[$2] = part[2] }
+is_doubtful() { split($0, part, "[\"/]"); namespace[$2] = part[2] }
 $1 == "-I" && ($NF in namespace) && !seen[namespace[$NF]]++ { printf "%s%s", comma, namespace[$NF]; comma = "," }
 """
 NAMESPACES = _PORTLESS + _NAMESPACES
@@ -75,28 +93,8 @@ depth == 10 && /[}]/ {
 }
 """
 
-# Reads those hashes and then the rules, and prints the rules to keep. A set's name ends with its hash in base32.
-_CONFIRMED = r"""
-function base32(hex,  digit, bits, unit, text) {
-  for (digit = 1; digit <= 20; digit++) {
-    bits = bits * 16 + index("0123456789abcdef", substr(hex, digit, 1)) - 1
-    if (digit % 5) continue
-    for (unit = 32768; unit >= 1; unit /= 32) {
-      text = text substr("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567", int(bits / unit) + 1, 1); bits %= unit
-    }
-  }
-  return text
-}
-/^[0-9a-f]+  -$/ { confirmed[base32($1)] = 1; next }
-is_portless() {
-  for (number = 1; number < NF; number++) {
-    if ($number == "--match-set" && (substr($(number + 1), length($(number + 1)) - 15) in confirmed)) print
-  }
-  next
-}
-NF
-"""
-CONFIRMED = _PORTLESS + _CONFIRMED
+# Prints the rules to keep.
+CONFIRMED = _PORTLESS + "NF && !is_doubtful()"
 
 _API = r"""set -e
 account=/var/run/secrets/kubernetes.io/serviceaccount server=$KUBERNETES_SERVICE_HOST
@@ -113,18 +111,22 @@ request() {
 # An update of the guard that has already begun would release it, so this waits for that. The image has no flock.
 # While the API is unreachable, the old rules stay. kube-router does not repeat a failed sync, so this tries until the
 # next one is due (--iptables-sync-period). Waiting longer would fail the liveness probe.
+# Every change of a pod causes a sync on every node, so confirmations are kept for less than one such period.
 _RESTORE = r"""set -o pipefail
 PATH=${PATH#*:} program=${0##*/}
 [ "$1" != --help ] || exec "$program" "$@"
-rules=$(cat) hashes= family=IPv4 deadline=$(($(date +%s) + 300))
+rules=$(cat) hashes= family=IPv4 now=$(date +%s) cache=$RUN/$program.confirmed
 [ "$program" = iptables-restore ] || family=IPv6
-namespaces=$(printf '%s\n' "$rules" | awk "$NAMESPACES")
+[ "$(cat "$cache.period" 2>/dev/null)" = $((now / 240)) ] || { : > "$cache"; echo $((now / 240)) > "$cache.period"; }
+namespaces=$(printf '%s\n' "$(cat "$cache")" "$rules" | awk "$NAMESPACES")
 policies="/apis/networking.k8s.io/v1/namespaces/{$namespaces}/networkpolicies?pretty=true"
 while [ "$namespaces" ]; do
   hashes=$(request "$policies" --no-globoff -f --fail-early --max-time 10 | awk -v family=$family "$HASHES") && break
-  [ "$(date +%s)" -lt $deadline ] || exit 1
+  [ "$(date +%s)" -lt $((now + 300)) ] || exit 1
   sleep 1
 done
+hashes=$(printf '%s\n' "$hashes" | sort -u - "$cache")
+printf '%s\n' "$hashes" > "$cache"
 rules=$(printf '%s\n' "$hashes" "$rules" | awk "$CONFIRMED" | awk -v judged="$RUN/$program.new" "$SPLIT")
 judged=$RUN/$program.judged
 lost=$(awk 'FILENAME ~ /new$/ { kept[$0] } $1 == "pod" && !($0 in kept)' "$RUN/$program.new" "$judged" 2>/dev/null) || :
