@@ -6,12 +6,15 @@
 from __future__ import annotations
 
 import base64
+import fcntl
 import hashlib
 import io
 import re
 import zipfile
 from functools import cache
 from pathlib import Path
+
+from ansible import constants
 
 PACKAGE = "kubeops"
 # Reproducible, so that an unchanged program is an unchanged file.
@@ -44,8 +47,15 @@ def build(module_utils: Path, module: str) -> bytes:
 
 @cache
 def encoded(module_utils: Path, module: str) -> str:
-    """The same in Base64, as the option of a module."""
-    return base64.b64encode(build(module_utils, module)).decode()
+    """The same in Base64, as the option of a module. Each host has its own process, and the first packs it for all."""
+    with Path(constants.DEFAULT_LOCAL_TMP, f"kubeops-{module}-{digest(module_utils)}").open("a+") as file:
+        fcntl.flock(file, fcntl.LOCK_EX)
+        file.seek(0)
+        if not (text := file.read()).endswith("\n"):
+            text = base64.b64encode(build(module_utils, module)).decode()
+            file.truncate(0)
+            file.write(f"{text}\n")
+    return text.strip()
 
 
 @cache
