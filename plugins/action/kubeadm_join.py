@@ -15,7 +15,9 @@ from ..module_utils._core import clock
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import failure
 from ..module_utils._kubeadm.plan import NOTHING
+from ..module_utils._kubeadm.state import ABSENT
 from ..plugin_utils._run.control_plane import NOBODY, PATIENCE_SECONDS, ControlPlanes
+from ..plugin_utils._run.observed import node as facts_of_run
 from ..plugin_utils._run.several_lines import shown
 from ..plugin_utils._run.turns import Turns
 
@@ -28,7 +30,7 @@ TURN_SECONDS = 1200.0
 # Earlier hosts were started first. One that has not begun by then is running other tasks, such as a rescue.
 BEGIN_SECONDS = 60.0
 PAUSE_SECONDS = 0.5
-INTERNAL = ("needs_control_plane", "forget", "programs", "invocation")
+INTERNAL = ("needs_control_plane", "forget", "invocation")
 
 
 class ActionModule(ActionBase):
@@ -42,12 +44,18 @@ class ActionModule(ActionBase):
         self._turns = Turns.of(self._task)
         self._turns.begin(variables["inventory_hostname"])
         try:
-            observed = self._join(variables, {})
+            observed = {"needs_control_plane": True} if self._is_new(variables) else self._join(variables, {})
             if observed.get("failed") or not observed.get("needs_control_plane"):
                 return _public(observed)
             return _public(self._join_with_credentials(variables, observed))
         finally:
             self._turns.end(variables["inventory_hostname"])
+
+    def _is_new(self, variables: dict[str, Any]) -> bool:
+        """Whether credentials are needed, and nothing must be removed first. The join observes the node again."""
+        found = facts_of_run(variables.get("ansible_facts")).get("kubernetes")
+        plain = self._task.args.get("on_partial", "fail") == "fail" and not self._task.check_mode
+        return plain and bool(found and found["state"] == ABSENT)
 
     def _join_with_credentials(self, variables: dict[str, Any], observed: dict[str, Any]) -> dict[str, Any]:
         request = self._request(observed)
@@ -92,7 +100,7 @@ class ActionModule(ActionBase):
 
     def _let_in(self, variables: dict[str, Any], request: dict[str, Any], granted: dict[str, Any]) -> dict[str, Any]:
         """Join. All checks that can refuse have run before the node is stopped and removed from the cluster."""
-        known = {"known": granted["known"]}
+        known = {name: granted[name] for name in ("known", "server_version")}
         if request["forget"] != NOTHING and any(granted["known"].values()) and not self._task.check_mode:
             prepared = self._join(variables, {**known, "prepare": True})
             if prepared.get("failed") or not prepared.get("changed"):
@@ -112,7 +120,6 @@ class ActionModule(ActionBase):
             "minutes": arguments.get("token_minutes", 15),
             "node": arguments["node"],
             "forget": observed.get("forget", NOTHING),
-            "programs": observed.get("programs", {}),
             "encryption_file": arguments.get("encryption_file", ""),
         }
 

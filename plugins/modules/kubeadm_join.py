@@ -103,6 +103,10 @@ options:
   known:
     description: Set by the action. What the cluster knows of this node, C(node), C(etcd_member) and C(etcd_voter).
     type: dict
+  server_version:
+    description: Set by the action. The API server's version. A newer minor version of kubelet or kubeadm is refused.
+    type: str
+    default: ''
   prepare:
     description:
       - Set by the action. Only prepares the node for its removal from the cluster, by recording what begins and
@@ -206,6 +210,7 @@ def main() -> None:
             "certificates_dir": {"type": "path", "default": ""},
             "proxy_variables": {"type": "list", "elements": "str", "default": []},
             "known": {"type": "dict"},
+            "server_version": {"type": "str", "default": ""},
             "prepare": {"type": "bool", "default": False},
         },
         supports_check_mode=True,
@@ -223,7 +228,8 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
         require_confirmation(observed, planned, params["confirm"], params["cluster_name"])
         result = {**planned.as_result(), "kubernetes": observed}
         if known is None and plan.needs_cluster(planned):
-            return {**result, "needs_control_plane": True, **_questions(runner, observed, params["on_partial"])}
+            return {**result, "needs_control_plane": True, "forget": plan.forget(observed, params["on_partial"])}
+        refuse(plan.refuse_newer(probe.programs(runner), params["server_version"]) if known else ())
         refuse(planned.refusals)
         if module.check_mode or not planned.changed:
             return result
@@ -231,11 +237,6 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
             _prepare(runner, params["role"], observed, planned)
             return result
         return {**result, **_act(runner, params, observed, planned, known)}
-
-
-def _questions(runner: Runner, observed: Kubernetes, on_partial: str) -> dict[str, Any]:
-    """What the control plane needs to know of this node before it issues credentials."""
-    return {"forget": plan.forget(observed, on_partial), "programs": probe.programs(runner)}
 
 
 def _prepare(runner: Runner, role: str, observed: Kubernetes, planned: Plan) -> None:

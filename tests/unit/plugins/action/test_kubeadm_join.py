@@ -12,6 +12,7 @@ from ansible import constants
 from ansible.plugins.action import ActionBase
 from ansible_collections.kubeops.cluster.plugins.action import kubeadm_join
 from ansible_collections.kubeops.cluster.plugins.action.kubeadm_join import ActionModule
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import observed
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.turns import Turns
 
 NODE = {"node": True, "etcd_member": False}
@@ -35,12 +36,12 @@ class Recorded(ActionModule):
         self.secrets: list[str] = []
 
     def _token(self, _module: str, arguments: dict[str, Any], patience: float = 0) -> tuple[str, dict[str, Any]]:
-        self.programs = arguments["programs"]
         self.secrets += [arguments["token"], arguments["certificate_key"]]
         asked = {"present": "grant", "forgotten": "forget", "absent": "revoke"}[arguments["state"]]
-        return "cp1", self._answer(asked, {"changed": True, "known": self.known})
+        return "cp1", self._answer(asked, {"changed": True, "known": self.known, "server_version": "v1.36.3"})
 
     def _join(self, variables: dict[str, Any], more: dict[str, Any]) -> dict[str, Any]:
+        assert more["server_version"] == "v1.36.3", "the node compares its programs with it before any change"
         return self._answer("prepare" if more.get("prepare") else "join", {"changed": True})
 
     def _answer(self, asked: str, well: dict[str, Any]) -> dict[str, Any]:
@@ -75,10 +76,21 @@ def test_order(
     assert not any(secret in str(result) for secret in action.secrets)
 
 
-def test_the_cluster_is_told_what_is_installed_on_the_node() -> None:
-    action = Recorded("nothing", NEITHER, "", check_mode=False)
-    action._join_with_credentials({}, {**action.observed, "programs": {"kubelet": "v1.36.3"}})
-    assert action.programs == {"kubelet": "v1.36.3"}
+@pytest.mark.parametrize(
+    ("state", "on_partial", "check_mode", "new"),
+    [
+        ("absent", "fail", False, True),
+        ("absent", "reset", False, False),
+        ("absent", "fail", True, False),
+        ("partial", "fail", False, False),
+        (None, "fail", False, False),
+    ],
+)
+def test_only_a_new_node_gets_credentials_without_a_first_look(state, on_partial, check_mode, new) -> None:
+    action = Recorded("nothing", NEITHER, "", check_mode)
+    action._task.args["on_partial"] = on_partial
+    facts = {observed.FACT: observed.stamped({"kubernetes": {"state": state}})} if state else {}
+    assert action._is_new({"ansible_facts": facts}) is new
 
 
 class Waiting(Recorded):
