@@ -61,6 +61,8 @@ class Host:
     variables: Mapping[str, Any]
     find: Callable[[str], str] = field(default=_as_it_is, repr=False)
     read: Callable[[str], str] = field(default=_text, repr=False)
+    # Facts that did not come from node_facts, by host.
+    facts: Mapping[str, NodeFacts] = field(default_factory=dict, repr=False)
 
     def __getitem__(self, name: str) -> Any:
         """A variable. A collection-wide one that is unset or null has its default."""
@@ -106,7 +108,7 @@ class Host:
     @property
     def node(self) -> NodeFacts:
         """The host's facts from this run."""
-        return observed.node(self.get("ansible_facts"))
+        return self.facts.get(self.get("inventory_hostname")) or observed.node(self.get("ansible_facts"))
 
     @property
     def live(self) -> LiveSettings:
@@ -115,7 +117,7 @@ class Host:
 
     def node_of(self, name: str) -> NodeFacts:
         """Another host's facts from this run."""
-        return observed.node(observed.raw(self.hostvars, name).get("ansible_facts"))
+        return self.facts.get(name) or observed.node(observed.raw(self.hostvars, name).get("ansible_facts"))
 
     @property
     def member(self) -> bool:

@@ -25,6 +25,8 @@ FIRST_PROBE = "__inventory_probe"
 NODES = "__registered_nodes"
 # The result of cni_bridge on each existing node in add_nodes.
 ROUTES = "__cni_routes"
+# What a diagnosis has found on a host.
+EVIDENCE = "__diagnose_cluster_evidence"
 # How the test pods of a diagnosis have started.
 TEST_PODS = "__diagnose_cluster_pods"
 # How the objects of a failing pod network differ from its manifest.

@@ -34,7 +34,7 @@ from .parts import Certificate, Etcd, Member
 
 SECTIONS = (
     "hostname", "container", "time", "cgroup", "swap", "sysctls", "disk", "runtime", "services", "memory_mib",
-    "kubernetes", "load_balancer", "migration",
+    "kubernetes", "load_balancer", "migration", "automation",
 )  # fmt: skip
 UNITS = ("kubelet", "containerd", "crio", "docker", "cri-docker", "etcd", "haproxy", "keepalived")
 JOURNAL_LINES = "1000"

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-from collections import ChainMap
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
@@ -21,7 +20,7 @@ from ..._rules.diagnosis.model import Evidence
 from ..._run import observed
 from ..._run.control_plane import ControlPlanes
 from ..._run.host import Host, named
-from ..._run.inputs import PerHost, Result
+from ..._run.inputs import PerHost, Registered, Result
 from ..._run.maintenance import Disruption, DryRun, succeeded
 from ..._run.step import COLLECTION, Steps, on_demand, procedure
 from ..create import (
@@ -90,9 +89,13 @@ def settings(host: Host) -> dict[str, Any]:
 
 
 def with_facts(host: Host, facts: NodeFacts) -> Host:
-    """The host as if node_facts had returned these facts."""
-    variables: Any = host.variables  # ChainMap wants mutable mappings, but only reads them here
-    return replace(host, variables=ChainMap({"ansible_facts": {observed.FACT: observed.stamped(facts)}}, variables))
+    """The host as if node_facts had returned these facts, and the evidence of the control plane nodes.
+
+    Without an API server, only their files tell which defaults the cluster has, such as encryption at rest.
+    """
+    collected = Registered(host.hostvars, observed.EVIDENCE)
+    others = {name: (collected[name].get("evidence") or {}).get("facts") or {} for name in host.group("control_plane")}
+    return replace(host, facts={**others, host.name: facts})
 
 
 def _options(host: Host, step: str) -> Mapping[str, Any] | None:

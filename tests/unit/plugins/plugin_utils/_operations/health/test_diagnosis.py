@@ -5,7 +5,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.health import diagnosis
+from ansible_collections.kubeops.cluster.plugins.module_utils._core import paths
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create import protection
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.health import diagnosis, repair
 
 from tests.role_variables import host
 
@@ -51,3 +53,11 @@ def test_a_host_without_an_answer_is_silent() -> None:
     found = diagnosis.conclude(given, collected={"cp1": {"msg": "no route\nto host"}, "cp2": {}}, probed={"cp1": {}})
     assert {"node.silent"} == {cause["rule"] for cause in found["causes"]}
     assert "no route to host" in str(found["causes"][0]["evidence"])
+
+
+def test_without_an_api_server_the_evidence_tells_that_secrets_are_encrypted() -> None:
+    facts = {"kubernetes": {"state": "complete", "made_with": {"encryption": paths.ENCRYPTION}}}
+    given = host("diagnose_cluster")
+    assert not protection.encrypts(repair.with_facts(given, {}))
+    given.variables["hostvars"]["cp2"]["__diagnose_cluster_evidence"] = {"evidence": {"facts": facts}}
+    assert protection.encrypts(repair.with_facts(given, {}))
