@@ -4,6 +4,17 @@
 - name: Collect evidence
   ansible.builtin.import_tasks: evidence.yml
 
+- name: Check that a control plane node has read the whole cluster
+  kubeops.cluster.role_plan:
+    function: health/diagnosis.py:substitute
+    per_host: {collected: __diagnose_cluster_evidence}
+  register: __diagnose_cluster_substitute
+  run_once: true
+
+- name: Let another one read it
+  ansible.builtin.include_tasks: evidence.yml
+  when: inventory_hostname == __diagnose_cluster_substitute.host
+
 - name: Load the variables of the test pods
   ansible.builtin.include_role: {name: kubeops.cluster.cluster_verify, tasks_from: variables, public: true}
   run_once: true

@@ -3,6 +3,7 @@
 - name: Collect evidence on every host
   kubeops.cluster.node_step:
     function: health/diagnosis.py:evidence
+    per_host: {collected: __diagnose_cluster_evidence}
   register: __diagnose_cluster_evidence
   # A hanging disk or container runtime must not block the diagnosis.
   timeout: 240

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The state of the cluster, read from the local API server. Read-only."""
+"""System pods, CSRs, Services and API extensions, which one node reads for the whole cluster. Read-only."""
 
 from __future__ import annotations
 
@@ -10,117 +10,47 @@ from datetime import datetime
 from functools import partial
 from typing import Any
 
-from ..._core import clock, files, side_by_side
-from ..._core.errors import KubeopsError
-from ..._kube import api_object
-from ..._kube.api import API_SERVER_MANIFEST, ApiClient, config_map_data, object_path
-from ..._kube.drain import extended
+from ..._core import clock
+from ..._kube.api import ApiClient, config_map_data, object_path
 from ..._kube.drain.model import selected
-from ..._kubeadm import addons, cluster_configuration, config, logs
-from ..._kubeadm.privileged import privileged
-from ..._kubeadm.probe import READY_SECONDS, own_node_name
+from ..._kubeadm import addons, cluster_configuration, config
+from ..._kubeadm.probe import own_node_name
 from ..._network import service_ranges
-from .. import state
-from ..job import controllers, sample
 from ..job import probe as job
+from ..job import sample
 from ..system_objects.addon_probe import ACTIVE
 from ..system_objects.probe import stored_configuration
 from ..verify import probe
-from ..verify.model import SeenNode, node_from_api, pod_condition
+from ..verify.model import pod_condition
 from . import extensions, lacking_pods, services, workloads
 from .containers import NAMESPACES
-from .model import NodeObject, SystemPod
+from .model import SystemPod
 from .parts import Kubeadm, Place, Request, Targets
 
 KUBELET_SIGNER = "kubernetes.io/kube-apiserver-client-kubelet"
 SIGNED_TOKEN = "jws-kubeconfig-"
 
 
-def collect(earlier: Sequence[str] = ()) -> dict[str, Any]:
-    """Nodes, system pods, CSRs, Services and API extensions; empty on a host without an API server.
-
-    If the API server is not ready, only ready and seen (the reason) are returned. A part that cannot be read is left
-    out, with the reason in notes.
-
-    earlier: URLs of the API servers before this one in the run. The first that works checks the cluster's job.
-    """
-    if files.read_text(API_SERVER_MANIFEST) is None:
-        return {}
-    with privileged() as client:
-        # One slow response from etcd fails /readyz, so only a lasting HTTP error counts.
-        reason = clock.watch(partial(_why_not_ready, client), lambda seen: not seen.startswith("HTTP"), READY_SECONDS)
-        api = state.ClusterState.of(client)
-        if reason:
-            return {"ready": False, "seen": reason}
-        parts: dict[str, Callable[[ApiClient], Any]] = {
-            "nodes": _nodes,
-            "pods": _pods,
-            "workloads": workloads.collect,
-            "lacking": lacking_pods.collect,
-            "steady_leader": controllers.steady_leader,
-            "requests": _requests,
-            "tokens": _tokens,
-            "service_subnets": lambda api: service_ranges.extra(service_ranges.read(api)),
-            "idle_services": services.idle,
-            "webhooks": partial(extensions.webhooks, node=own_node_name()),
-            "aggregated_apis": extensions.aggregated_apis,
-            "kubeadm": _kubeadm,
-            "targets": targets,
-            "job": partial(_job, earlier=earlier),
-        }
-        found, missing = side_by_side.read({name: partial(part, api) for name, part in parts.items()}, len(parts))
-        notes = {name: logs.entry(0, text)["text"] for name, text in missing.items()}
-        return {
-            "ready": True,
-            "seen": "",
-            "url": api.url,
-            "notes": {**notes, **(found["job"] or {}).get("notes", {})},
-            **{name: found[name] for name in found if name not in missing},
-        }
-
-
-def _job(api: ApiClient, earlier: Sequence[str]) -> dict[str, Any]:
-    return job.observe(api) if _is_first(api, earlier) else {}
-
-
-def _is_first(api: ApiClient, earlier: Sequence[str]) -> bool:
-    return all(_why_not_ready(api.at(url)) for url in earlier)
-
-
-def _why_not_ready(api: ApiClient) -> str:
-    """Empty if the API server works. It can report ready for a while after etcd has lost its quorum."""
-    ready = probe.api_server(api, api.url.partition("//")[2]).ready
-    if not ready.ready:
-        return ready.reason
-    try:
-        answer = state.get(api, api.url + object_path("namespaces", "default"))
-    except KubeopsError as error:
-        return str(error)
-    return "" if answer.status < 500 else f"HTTP {answer.status}: {answer.text[:200]}"
+def parts() -> dict[str, Callable[[ApiClient], Any]]:
+    """The function that reads each part."""
+    return {
+        "pods": _pods,
+        "workloads": workloads.collect,
+        "lacking": lacking_pods.collect,
+        "requests": _requests,
+        "tokens": _tokens,
+        "service_subnets": lambda api: service_ranges.extra(service_ranges.read(api)),
+        "idle_services": services.idle,
+        "webhooks": partial(extensions.webhooks, node=own_node_name()),
+        "aggregated_apis": extensions.aggregated_apis,
+        "kubeadm": _kubeadm,
+        "targets": targets,
+        "job": job.observe,
+    }
 
 
 def _items(api: ApiClient, path: str, query: str = "") -> list[dict[str, Any]]:
     return api.items(f"{path}?{query}" if query else path)
-
-
-def _nodes(api: ApiClient) -> dict[str, NodeObject]:
-    found = _items(api, object_path("nodes", ""))
-    return {item["metadata"]["name"]: node_summary(item, node_from_api(item)) for item in found}
-
-
-def node_summary(item: Mapping[str, Any], seen: SeenNode) -> NodeObject:
-    """The fields of a Node that the rules use."""
-    taints = item.get("spec", {}).get("taints", ())
-    return {
-        "ready": seen.ready.ready,
-        "reason": seen.ready.reason,
-        "pressures": list(seen.pressures),
-        "taints": [f"{taint['key']}:{taint['effect']}" for taint in taints],
-        "unschedulable": bool(item.get("spec", {}).get("unschedulable")),
-        "missing_resources": extended.missing(item),
-        "addresses": list(api_object.internal_ips(item)),
-        "pod_cidrs": list(item.get("spec", {}).get("podCIDRs") or ()),
-    }
 
 
 def _pods(api: ApiClient) -> list[SystemPod]:

@@ -102,9 +102,9 @@ def _cluster(earlier: Sequence[str]) -> dict[str, Any]:
     """A node compiles every import in each call, and workers do not need this one."""
     if files.read_text(API_SERVER_MANIFEST) is None:
         return {}
-    from . import cluster  # noqa: PLC0415
+    from . import api_server  # noqa: PLC0415
 
-    return cluster.collect(earlier)
+    return api_server.collect(earlier)
 
 
 def _logs(runner: Runner, now: float) -> dict[str, list[dict[str, Any]]]:

@@ -199,10 +199,14 @@ class Lacking(TypedDict):
 
 
 class Cluster(TypedDict, total=False):
-    """What an API server reported. seen: why it is not ready. job: the results of _health/job/probe.py by check."""
+    """What an API server reported. seen: why it is not ready. job: the results of _health/job/probe.py by check.
+
+    whole: false if it has left all but nodes and steady_leader to another one.
+    """
 
     ready: bool
     seen: str
+    whole: bool
     url: str
     notes: dict[str, str]
     nodes: dict[str, NodeObject]

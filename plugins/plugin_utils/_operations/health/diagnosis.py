@@ -14,7 +14,7 @@ from ....module_utils._core.ip import bracket
 from ....module_utils._etcd import access
 from ....module_utils._health.diagnosis import parts
 from ....module_utils._network.load_balancer.model import LOOPBACK
-from ....module_utils._operations.repair.model import CONTROLLER_MANAGER, KUBELET, RUNTIME, SCHEDULER
+from ....module_utils._operations.repair.model import API_SERVER, CONTROLLER_MANAGER, KUBELET, RUNTIME, SCHEDULER
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._rules.diagnosis import located, migrating, rank
 from ..._rules.diagnosis.model import ENDPOINT, Evidence, NetworkObjects, Node
@@ -43,10 +43,18 @@ class Tested(TypedDict):
     unexplained: bool
 
 
-def evidence(host: Host) -> dict[str, Any]:
-    """Options of node_evidence."""
+class Substitute(TypedDict):
+    """host: empty if none is needed."""
+
+    host: str
+
+
+def evidence(host: Host, *, collected: PerHost = NO_RESULTS) -> dict[str, Any]:
+    """Options of node_evidence. collected: an earlier result, which shows the hosts that cannot read the cluster."""
     in_run = [name for name in host.group("control_plane") if name in host["ansible_play_hosts"]]
-    earlier = cluster_nodes(in_run[: in_run.index(host.name)] if host.name in in_run else [], host.hostvars)
+    before = in_run[: in_run.index(host.name)] if host.name in in_run else []
+    able = [name for name in before if not collected[name] or "nodes" in _api(collected[name])]
+    earlier = cluster_nodes(able, host.hostvars)
     return {
         "peers": list(_peers(host)),
         "reference_time": clock.now().timestamp(),
@@ -54,6 +62,16 @@ def evidence(host: Host) -> dict[str, Any]:
         "earlier": [f"https://{bracket(node['address'])}:{host.setting('kubeops_api_port')}" for node in earlier],
         **({"group": group(host)} if group(host) else {}),
     }
+
+
+def substitute(host: Host, *, collected: PerHost) -> Substitute:
+    """Who reads the whole cluster instead of a node whose API server works, but that has returned nothing."""
+    working = [name for name in host.group("control_plane") if "nodes" in _api(collected[name])]
+    return {"host": working[0] if working and not _is_whole(_cluster(host, collected)) else ""}
+
+
+def _is_whole(reported_by_api: parts.Cluster) -> bool:
+    return reported_by_api.get("whole", True)
 
 
 def group(host: Host) -> str:
@@ -85,7 +103,7 @@ def start_pods(
     if api_host and not options.get("after_outage"):
         skipped = _obstacle(host, collected)
     # A Node stays Ready for most of a minute after its kubelet has stopped.
-    down = [name for name in host["ansible_play_hosts"] if not _runs_pods(collected[name])]
+    down = [name for name in host["ansible_play_hosts"] if not _runs_pods(host, name, collected[name])]
     return pod_test.start(control_planes, host, {**options, "without": down}, skipped=skipped, api_host=api_host)
 
 
@@ -115,10 +133,11 @@ def after_test(host: Host, *, started: Result, collected: PerHost, probed: PerHo
     return {"unexplained": any(cause.kind == f"test.{located.START}" for cause in causes)}
 
 
-def _runs_pods(answer: Result) -> bool:
+def _runs_pods(host: Host, name: str, answer: Result) -> bool:
     """False only for a host that gets a finding of its own. A kubelet beside an API server uses only that one."""
     failing = (_observed(answer).get("survey") or {}).get("failing") or ()
-    return "evidence" in answer and {KUBELET, RUNTIME}.isdisjoint(failing) and _api(answer).get("ready", True)
+    has_api = _api(answer).get("ready", name not in host.group("control_plane") or API_SERVER not in failing)
+    return "evidence" in answer and {KUBELET, RUNTIME}.isdisjoint(failing) and has_api
 
 
 def paths(
@@ -181,9 +200,9 @@ def _api(answer: Result) -> parts.Cluster:
 
 
 def _cluster(host: Host, collected: PerHost) -> parts.Cluster:
-    """The cluster state from the first API server that could list the Nodes."""
+    """The cluster state from the API server that has read it."""
     reported_by_api = (_api(collected[name]) for name in host.group("control_plane"))
-    return next((found for found in reported_by_api if "nodes" in found), parts.Cluster())
+    return max((found for found in reported_by_api if "nodes" in found), key=_is_whole, default=parts.Cluster())
 
 
 def _unreachable(answer: Mapping[str, Any]) -> str:

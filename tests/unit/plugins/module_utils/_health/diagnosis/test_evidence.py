@@ -12,6 +12,7 @@ from typing import Any
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis import (
+    api_server,
     cluster,
     containers,
     network,
@@ -115,12 +116,11 @@ class Api:
 def test_a_failed_request_does_not_hide_other_results(monkeypatch: pytest.MonkeyPatch) -> None:
     ended = {"metadata": {"name": "old", "deletionTimestamp": "now"}, "spec": {}, "status": {}}
     there = {"metadata": {"name": "new"}, "spec": {"nodeName": "w1"}, "status": {"phase": "Pending"}}
-    monkeypatch.setattr(cluster.files, "read_text", lambda _: "manifest")
-    monkeypatch.setattr(cluster, "privileged", nullcontext)
-    monkeypatch.setattr(cluster.state.ClusterState, "of", lambda _: Api(pods=[ended, there]))
+    monkeypatch.setattr(api_server, "privileged", nullcontext)
+    monkeypatch.setattr(api_server.state.ClusterState, "of", lambda _: Api(pods=[ended, there]))
     monkeypatch.setattr(cluster.job, "observe", lambda _: {})
-    monkeypatch.setattr(cluster, "_why_not_ready", lambda _: "")
-    found = cluster.collect()
+    monkeypatch.setattr(api_server, "_why_not_ready", lambda _: "")
+    found = api_server.collect()
     assert found["ready"] and "nodes" not in found and "refused" in found["notes"]["nodes"]
     assert {pod["name"] for pod in found["pods"]} == {"new"}
 

@@ -58,6 +58,16 @@ def test_a_host_without_an_answer_is_silent() -> None:
 def test_without_an_api_server_the_evidence_tells_that_secrets_are_encrypted() -> None:
     facts = {"kubernetes": {"state": "complete", "made_with": {"encryption": paths.ENCRYPTION}}}
     given = host("diagnose_cluster")
-    assert not protection.encrypts(repair.with_facts(given, {}))
-    given.variables["hostvars"]["cp2"]["__diagnose_cluster_evidence"] = {"evidence": {"facts": facts}}
+    assert not protection.encrypts(given)
+    given = host("diagnose_cluster", __diagnose_cluster_evidence={"evidence": {"facts": facts}})
     assert protection.encrypts(repair.with_facts(given, {}))
+
+
+def test_another_node_reads_the_cluster_if_only_the_first_api_server_responds() -> None:
+    silent = {"cp1": {"unreachable": True}, "cp2": {"evidence": {"cluster": {"nodes": {}, "whole": False}}}}
+    second = host("diagnose_cluster", "cp2")
+    assert diagnosis.substitute(second, collected=silent) == {"host": "cp2"}
+    assert diagnosis.evidence(second)["earlier"] and not diagnosis.evidence(second, collected=silent)["earlier"]
+    assert diagnosis.substitute(second, collected={**silent, "cp1": answer(nodes={}, whole=True)["cp1"]}) == {
+        "host": ""
+    }
