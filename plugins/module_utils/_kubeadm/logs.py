@@ -82,6 +82,16 @@ def _is_message(line: str) -> bool:
     return bool(line.strip()) and not _STACK.match(line.strip())
 
 
+def only_errors(journal: str) -> str:
+    """The lines of a journal that errors() can choose from. Masking all others would take most of a diagnosis."""
+    return "\n".join(line["text"] for line in errors(({"text": line} for line in journal.splitlines()), 2 * LINES))
+
+
+def is_error(line: str) -> bool:
+    """Whether a line is an error or a warning."""
+    return bool(_ERROR.search(line))
+
+
 def from_journal(text: str, now: float) -> list[dict[str, Any]]:
     """Parse the output of journalctl --output short-unix."""
     found = []
@@ -98,12 +108,18 @@ def from_journal(text: str, now: float) -> list[dict[str, Any]]:
     return found
 
 
-def from_container(text: str, age: float, cleaned: Callable[[str], str] = str) -> list[dict[str, Any]]:
+def from_container(
+    text: str, age: float, cleaned: Callable[[str], str] = str, wanted: Callable[[str], bool] = bool
+) -> list[dict[str, Any]]:
     """Parse a container's log file; age is that of the file, and so of its last line."""
     times = [_written_at(line) for line in text.splitlines() if line.strip()]
     last = max(times, default=0.0)
     lines = zip(times, cri.log_lines(text))
-    return [entry(age + (last - time if time else 0), cleaned(line)) for time, line in lines if _is_message(line)]
+    return [
+        entry(age + (last - time if time else 0), cleaned(line))
+        for time, line in lines
+        if wanted(line) and _is_message(line)
+    ]
 
 
 def _written_at(line: str) -> float:
@@ -118,7 +134,7 @@ def errors(lines: Iterable[dict[str, Any]], limit: int = LINES) -> list[dict[str
     """The errors and warnings in their order; of repeated ones, only the newest."""
     newest: dict[str, dict[str, Any]] = {}
     for line in lines:
-        if _ERROR.search(line["text"]):
+        if is_error(line["text"]):
             key = _VARIABLE.sub("", line["text"])
             newest.pop(key, None)
             newest[key] = line

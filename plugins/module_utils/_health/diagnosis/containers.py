@@ -42,7 +42,8 @@ def collect(now: float) -> dict[str, dict[str, Any]]:
         )
         given = secrets.get(name, ())
         if entry["running"]:
-            recent = (line for line in _lines(path, now, cri.log_tail, given) if line["age"] <= RECENT_SECONDS)
+            failures = _lines(path, now, cri.log_tail, given, logs.is_error)
+            recent = (line for line in failures if line["age"] <= RECENT_SECONDS)
             entry["log"] = logs.errors(recent, LOG_LINES)
             # It may have exited since the containers were listed.
             previous, own = (_crash(path.with_name(f"{entry['attempt'] - back}.log"), now, given) for back in (1, 0))
@@ -70,12 +71,14 @@ def _last_exit(path: Path, now: float, given: Collection[str]) -> list[dict[str,
     return lines
 
 
-def _lines(path: Path, now: float, tail: Callable[[Path], str], given: Collection[str]) -> list[dict[str, Any]]:
+def _lines(
+    path: Path, now: float, tail: Callable[[Path], str], given: Collection[str], wanted: Callable[[str], bool] = bool
+) -> list[dict[str, Any]]:
     def cleaned(line: str) -> str:
         return redaction.quotable(line, redaction.spans_of_pod(str(path), line, given))
 
     try:
-        return logs.from_container(tail(path), now - path.stat().st_mtime, cleaned)
+        return logs.from_container(tail(path), now - path.stat().st_mtime, cleaned, wanted)
     except FileNotFoundError:
         return []  # the kubelet removes the logs of old containers at any time
 

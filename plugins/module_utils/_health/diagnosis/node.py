@@ -115,7 +115,8 @@ def _logs(runner: Runner, now: float) -> dict[str, list[dict[str, Any]]]:
 
     def read(unit: str) -> list[dict[str, Any]]:
         shown = runner.run(["journalctl", "--unit", unit, *options], timeout=JOURNAL_SECONDS, check=False)
-        text = redaction.quotable(shown.stdout, redaction.occurrences(shown.stdout, secrets))
+        text = logs.only_errors(shown.stdout)
+        text = redaction.quotable(text, redaction.occurrences(text, secrets))
         return logs.errors(logs.from_journal(text, now))
 
     with ThreadPoolExecutor(len(UNITS)) as pool:
