@@ -7,7 +7,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..module_utils._kubeadm import config, output
+from ..module_utils._core.errors import KubeopsError
+from ..module_utils._core.module_call import failure
+from ..module_utils._core.plan import refuse
+from ..module_utils._kubeadm import config, output, plan
 from ..plugin_utils._operations.windows.windows_steps import private
 from ..plugin_utils._windows import layout
 from . import kubeadm_join
@@ -20,9 +23,13 @@ class ActionModule(kubeadm_join.ActionModule):
 
     def _join(self, variables: dict[str, Any], more: dict[str, Any]) -> dict[str, Any]:
         arguments = self._task.args
-        if "credentials" not in more:
-            return {"changed": True, "needs_control_plane": True, "programs": arguments["programs"]}
-        if self._task.check_mode:
+        if "server_version" not in more:
+            return {"changed": True, "needs_control_plane": True}
+        try:
+            refuse(plan.refuse_newer(arguments["programs"], more["server_version"]))
+        except KubeopsError as error:
+            return {"failed": True, **failure(error)}
+        if self._task.check_mode or "credentials" not in more:
             return {"changed": True}
         if arguments["left_behind"]:
             cleaned = self._kubeadm(variables, {"command": "reset"})
