@@ -100,10 +100,13 @@ def verifies_kubelets(host: Host) -> bool:
     """Whether the API servers verify kubelets. An existing cluster begins to once all of them have certificates."""
     if host.get(ALL_SIGNED) or protection.is_new_cluster(host):
         return True
-    if "as_stored" in host.live:
-        return bool(host.live["as_stored"].get("verifies_kubelets"))
     nodes = (host.node_of(name).get("kubernetes") or {} for name in host.group("control_plane"))
-    return any(node.get("made_with", {}).get("kubelet_ca") for node in nodes)
+    manifests = [node.get("made_with") or {} for node in nodes]
+    authorities = [manifest.get("kubelet_ca") for manifest in manifests if manifest.get("service_subnet")]
+    if "as_stored" in host.live:  # kubeadm-config may be damaged
+        return bool(host.live["as_stored"].get("verifies_kubelets")) or {*authorities} == {paths.CA_CERT}
+    # Without any API server's manifest, only the kubelets are left to tell.
+    return any(authorities) if authorities else bool(protection.of_kubelets(host, "serving_certificates"))
 
 
 def api_server_flags(host: Host) -> dict[str, Any]:

@@ -21,6 +21,9 @@ from ..._run.host import Host
 if TYPE_CHECKING:
     from ....module_utils._core.node_model import NodeFacts
 
+# How many workers are asked for the kubelets' defaults, if no control plane node has them.
+WITNESSES = 3
+
 
 def is_new_cluster(host: Host) -> bool:
     """Whether this run creates the cluster."""
@@ -38,11 +41,13 @@ def _is_new(node: NodeFacts) -> bool:
 def of_kubelets(host: Host, name: Literal["graceful_shutdown", "pod_limits", "serving_certificates"]) -> Any:
     """Which of the defaults called `name` the kubelets have.
 
-    From the cluster's configuration, or from the control plane nodes' files if that is lost or the API is down.
+    From the cluster's configuration, or from the nodes' files if that is lost or the API is down.
     """
     if "as_stored" in host.live and not host.live.get("kubelet_config_lost"):
         return host.live["as_stored"].get(name)
-    nodes = map(host.node_of, host.group("control_plane"))
+    if is_new_cluster(host):  # a worker may have the files of another cluster
+        return None
+    nodes = map(host.node_of, (*host.group("control_plane"), *host.group("workers")[:WITNESSES]))
     return next(filter(None, ((node.get("automation") or {}).get(name) for node in nodes)), None)
 
 
@@ -54,7 +59,7 @@ def encrypts(host: Host) -> bool:
         return True
     if "as_stored" in host.live:
         return bool(host.live["as_stored"].get("encryption"))
-    if any(any(manifest.values()) for manifest in manifests):
+    if any(manifest.get("service_subnet") for manifest in manifests):
         return is_new_cluster(host)
     # No API server's manifest is left to tell.
     return any((node.get("automation") or {}).get("encryption_keys") for node in nodes) or is_new_cluster(host)
@@ -65,7 +70,7 @@ def signs_kubelets(host: Host) -> bool:
     nodes = (host.node_of(name).get("kubernetes") or {} for name in host.group("control_plane"))
     # Without the API and the kubelet's file, only the API server's manifest is left to tell.
     is_verified = "as_stored" not in host.live and any(
-        (node.get("made_with") or {}).get("kubelet_ca") == paths.CA_CERT and not node["markers"]["kubelet_config"]
+        (node.get("made_with") or {}).get("kubelet_ca") == paths.CA_CERT and not node["made_with"].get("dns_domain")
         for node in nodes
     )
     return bool(of_kubelets(host, "serving_certificates")) or is_verified or is_new_cluster(host)

@@ -31,6 +31,7 @@ from ..create import (
     load_balancer,
     network_rollout,
     node_prep,
+    protection,
 )
 from . import diagnosis
 
@@ -75,9 +76,15 @@ def suspects(
         "components": components,
         "settings": bool(components) or network or (repairing and (issues or lost)),
         "network": network,
-        "facts": facts if best and not lost else [*facts, *(node.host for node in seen.control_planes)],
-        "peer": best.host if best else "",
+        "facts": facts if best and not lost else [*facts, *_witnesses(host)],
+        "peer": best.host if best else _outside(host),
     }
+
+
+def _outside(host: Host) -> str:
+    """A control plane node to ask if --limit has left out all of them: only they know the cluster's defaults."""
+    names = host.group("control_plane")
+    return names[0] if names and {*names}.isdisjoint(host["ansible_play_hosts_all"]) else ""
 
 
 def settings(host: Host) -> dict[str, Any]:
@@ -88,14 +95,18 @@ def settings(host: Host) -> dict[str, Any]:
     return {**control_plane.documents(host), **worker}
 
 
+def _witnesses(host: Host) -> list[str]:
+    return [*host.group("control_plane"), *host.group("workers")[: protection.WITNESSES]]
+
+
 def with_facts(host: Host, facts: NodeFacts) -> Host:
-    """The host as if node_facts had returned these facts, and the evidence of the control plane nodes.
+    """The host as if node_facts had returned these facts, and the evidence of other nodes.
 
     Without an API server, only their files tell which defaults the cluster has, such as encryption at rest.
     """
     collected = Registered(host.hostvars, observed.EVIDENCE)
-    others = {name: (collected[name].get("evidence") or {}).get("facts") or {} for name in host.group("control_plane")}
-    return replace(host, facts={**others, host.name: facts})
+    others = {name: (collected[name].get("evidence") or {}).get("facts") or {} for name in _witnesses(host)}
+    return replace(host, facts={**others, host.name: observed.stamped(facts)})
 
 
 def _options(host: Host, step: str) -> Mapping[str, Any] | None:
