@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship import unit
 
 from tests.signed_plans import approvers, sign
 
@@ -79,3 +80,19 @@ def test_an_upgrade(guarded: Cluster, version: str, tmp_path: Path) -> None:
     assert run.rc == 0, run.tail()
     guarded.version = version
     guarded.assert_healthy(["cp1"])
+
+
+def test_a_change_of_the_backup_timer(guarded: Cluster, tmp_path: Path) -> None:
+    """backup_etcd needs no signature, so it refuses the change, and names the run that makes it."""
+    enabled = "systemctl is-enabled kubeops-etcd-backup.timer"
+    fewer = {"etcd_backup_timer": "present", "etcd_backup_retention": {"hourly": {"count": 1}}}
+    for wanted in (fewer, {"etcd_backup_timer": "absent"}):
+        before = guarded.sh("cp1", f"cat {unit.SETTINGS}; {enabled}")
+        refused = guarded.run(playbook="backup_etcd", extra=wanted)
+        assert_refused(refused, "run create_cluster with these variables and a signed plan")
+        assert guarded.sh("cp1", f"cat {unit.SETTINGS}; {enabled}") == before
+        run = guarded.run(extra=signed(guarded, "create_cluster", tmp_path / "plan.json", wanted))
+        assert run.rc == 0, run.tail()
+        assert guarded.sh("cp1", f"cat {unit.SETTINGS}; {enabled}", check=False) != before
+        again = guarded.run(playbook="backup_etcd", extra=wanted)
+        assert again.rc == 0, again.tail()

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -107,6 +108,21 @@ def test_backup_is_tested_and_uploaded_and_the_nodes_take_their_own(cluster: Clu
     assert len(vaulted(cluster, took)) == 1, "the node's own, out of the reach of others' retention"
     (kept,) = vaulted(cluster)
     assert kept != shipped[0], "the older one went once the newer was there"
+
+
+@FULL_ONLY
+def test_a_timer_expires_the_copies_of_a_node_that_no_longer_uploads(cluster: Cluster) -> None:
+    cluster.sh("w1", "rm -rf ~vault/etcd")
+    target = {**vault(cluster), "retention": {"hourly": {"days": 30}}}
+    timer = {"etcd_backup_timer": "present", "etcd_backup_timer_delay": "30d"}
+    run = cluster.run(playbook="backup_etcd", extra={**timer, "etcd_backup_targets": [target]})
+    assert run.rc == 0, run.tail()
+    cluster.sh("cp2", "systemctl start kubeops-etcd-backup")
+    backdate = 'for day in 1 2 3; do cp -p $name $(echo $name | sed -E "s/[0-9]{8}T/2020010${day}T/"); done'
+    cluster.sh("w1", f"cd ~vault/etcd/lab/cp2; for name in *; do {backdate}; rm $name; done")
+    cluster.sh("cp1", "systemctl start kubeops-etcd-backup")
+    days = re.findall(r"2020010(\d)T", cluster.sh("w1", "ls ~vault/etcd/lab/cp2"))
+    assert set(days) == {"3"}, "it is one of the three newest backups, beside the playbook's and that of cp1"
 
 
 @FULL_ONLY
