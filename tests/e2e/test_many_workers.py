@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An upgrade at the default pace, of enough workers for batches, one of which is down. The tests build on each other."""
+"""An upgrade at the default pace, with enough workers for batches, and a dead one. The tests build on each other."""
 
 from __future__ import annotations
 
