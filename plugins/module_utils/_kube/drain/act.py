@@ -6,10 +6,11 @@
 from __future__ import annotations
 
 import operator
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache, partial
 from itertools import islice
+from typing import Any
 from urllib.parse import quote
 
 from ..._core import clock
@@ -28,6 +29,7 @@ NODES = object_path("nodes", "")
 FEW = 4
 # Controllers with a selector for their pods, in apps/v1.
 SELECTING = ("ReplicaSet", "StatefulSet")
+Spec = Mapping[str, Any]
 
 
 class DrainTimeoutError(KubeopsError):
@@ -154,7 +156,7 @@ def evict_all(api: ApiClient, found: model.Node, limits: Limits, beside: Iterabl
     several: set[str] = set()
     refused: dict[str, str] = {}
     switching = _switchovers(api, draining, first)
-    selector = cache(partial(_selector, api))
+    spec_of = cache(partial(_spec, api))
 
     def evict_round() -> list[model.Pod]:
         present = leaving(api, name)
@@ -163,7 +165,7 @@ def evict_all(api: ApiClient, found: model.Node, limits: Limits, beside: Iterabl
         served.update(map(plan.controller, late))
         left = [pod for pod in present if pod.uid in due]
         here = [pod for pod in left if not pod.deleting]
-        pods = _replicas(api, here, draining, selector) if clock.monotonic() < patience else []
+        pods = _replicas(api, here, draining, spec_of) if clock.monotonic() < patience else []
         several.update(plan.replicated(pods))
         # A replacement that came back stays, so it serves as well as one on another node.
         serving = {pod.workload for pod in present if pod.uid not in due and pod.ready and not pod.deleting}
@@ -219,13 +221,16 @@ def _unfinished(api: ApiClient, switching: Iterable[model.Budget], draining: Col
 
 
 def _replicas(
-    api: ApiClient, pods: Sequence[model.Pod], draining: Collection[str], selector: Callable[[str, str], str]
+    api: ApiClient, pods: Sequence[model.Pod], draining: Collection[str], spec_of: Callable[[str, str], Spec]
 ) -> list[model.Pod]:
-    """Read the pods of these pods' workloads. A ready one on another node ends the search: no pod has to wait then."""
+    """Read the pods of these pods' workloads. A ready one on another node ends the search: no pod has to wait then.
+
+    A single replica has nothing to wait for, even if its predecessor is still terminating on a node that is down.
+    """
     searches: dict[tuple[str, str], set[str]] = {}
     for pod in pods:
-        if pod.workload:
-            searches.setdefault((pod.namespace, selector(pod.namespace, pod.owner)), set()).add(pod.workload)
+        if pod.workload and (spec := spec_of(pod.namespace, pod.owner)).get("replicas") != 1:
+            searches.setdefault((pod.namespace, _selector(spec)), set()).add(pod.workload)
     found = {pod.uid: pod for pod in pods}
     for (namespace, labels), workloads in searches.items():
         path = object_path("pods", "", namespace) + (f"?labelSelector={quote(labels, safe='')}" if labels else "")
@@ -238,11 +243,16 @@ def _replicas(
     return list(found.values())
 
 
-def _selector(api: ApiClient, namespace: str, owner: str) -> str:
-    """Read labels that all pods of this controller have; empty if they are unknown."""
+def _spec(api: ApiClient, namespace: str, owner: str) -> Spec:
+    """Read the number of replicas and the selector of this controller; empty if they are unknown."""
     kind, __, name = owner.partition("/")
     found = api.get(object_path(f"{kind.lower()}s", name, namespace, "apps/v1")) if kind in SELECTING else None
-    labels = (found or {}).get("spec", {}).get("selector", {}).get("matchLabels", {})
+    return {key: value for key, value in (found or {}).get("spec", {}).items() if key in ("replicas", "selector")}
+
+
+def _selector(spec: Spec) -> str:
+    """Labels that all pods of a controller have; empty if they are unknown."""
+    labels = spec.get("selector", {}).get("matchLabels", {})
     return ",".join(f"{key}={value}" for key, value in labels.items())
 
 

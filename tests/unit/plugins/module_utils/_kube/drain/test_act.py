@@ -109,6 +109,28 @@ def test_the_last_replica_goes_last(
     assert (seen.evicted_at, seen.least) == (evicted_at, least)
 
 
+@dataclass
+class Sized(Simulated):
+    """Its ReplicaSet can be read."""
+
+    replicas: int = 1
+
+    def get(self, path: str) -> dict[str, Any]:
+        return {"spec": {"replicas": self.replicas}} if path.endswith("/replicasets/web") else super().get(path)
+
+
+@pytest.mark.parametrize(("replicas", "evicted_at"), [(1, 0.0), (2, 50.0)])
+def test_a_pod_on_a_dead_node_does_not_delay_a_single_replica(
+    monkeypatch: pytest.MonkeyPatch, replicas: int, evicted_at: float
+) -> None:
+    seen = Sized(("w1",), "w2", replicas=replicas)
+    seen.pods["web-old"] = {"node": "w3", "ready_at": 0.0, "gone_at": 1e9}
+    simulate(monkeypatch, seen)
+    api: Any = seen
+    assert act.evict_all(api, W1, act.Limits(timeout=100.0)).evicted == ["shop/web-0"]
+    assert seen.evicted_at == [evicted_at]
+
+
 def test_an_eviction_that_is_refused_is_asked_for_again(monkeypatch: pytest.MonkeyPatch) -> None:
     seen = Simulated(("w1",), "w2", refuses_until=30.0)
     simulate(monkeypatch, seen)
