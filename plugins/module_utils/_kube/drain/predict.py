@@ -181,10 +181,10 @@ def warnings(seen: Seen, names: Iterable[str], removed: Collection[str] = ()) ->
 
 
 def sole(pods: Sequence[Pod]) -> list[Pod]:
-    """Return pods that are their workload's only replica."""
+    """Return pods that are their workload's only replica. A ReplicaSet has already replaced a terminating pod."""
     owned: dict[str, list[Pod]] = {}
     for pod in leaving(pods):
-        if pod.workload and not pod.finished:
+        if pod.workload and not pod.finished and not (pod.deleting and pod.owner.startswith("ReplicaSet/")):
             owned.setdefault(pod.workload, []).append(pod)
     return [found[0] for _workload, found in sorted(owned.items()) if len(found) == 1]
 

@@ -162,6 +162,12 @@ def test_a_workload_that_had_others_still_counts_as_one_with_several() -> None:
     assert list(plan.kept_back(pods, pods, {"w1"}, {"shop ReplicaSet/web"})) == ["shop/web-1"]
 
 
+@pytest.mark.parametrize(("owner", "names"), [("ReplicaSet/web", ["web-1"]), ("StatefulSet/web", [])])
+def test_a_replaced_pod_on_a_dead_node_is_no_second_replica(owner: str, names: list[str]) -> None:
+    pods = [web("w1", owner=owner), web("w2", "web-0", owner=owner, deleting=True, ready=False)]
+    assert [pod.name for pod in predict.sole(pods)] == names
+
+
 def test_the_only_pod_of_a_workload_is_a_warning() -> None:
     pods = (web("w1"), web("w1", "db-0", owner="StatefulSet/db"), web("w2", "web-2"), web("w1", "run", owner="Job/run"))
     assert [text.split()[1] for text in predict.warnings(predict.Seen(NODES, pods), ["w1"])] == ["shop/db-0"]
