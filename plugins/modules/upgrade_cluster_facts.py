@@ -32,7 +32,9 @@ options:
     type: bool
     default: false
   only_down:
-    description: Return only C(down), the workers that are not waited for. It is empty unless most workers are up.
+    description:
+      - Return only C(not_ready), the nodes that are not Ready, and C(down), the workers among them that are not waited
+        for. C(down) is empty unless most workers are up.
     type: bool
     default: false
 """
@@ -82,7 +84,9 @@ def main() -> None:
 def observe(module: AnsibleModule) -> dict[str, Any]:
     """The cluster, for exit_json."""
     if module.params["only_down"]:
-        return {"changed": False, "down": settle.down_workers(cluster.health()["nodes"])}
+        nodes = cluster.health()["nodes"]
+        not_ready = [node["name"] for node in nodes if not node["ready"]]
+        return {"changed": False, "down": settle.down_workers(nodes), "not_ready": not_ready}
     timeout = module.params["settle_timeout"]
     if timeout and absent_components(settle.settled(cluster.health, settle.cluster_is_healthy, timeout)):
         settle.settled(cluster.health, settle.cluster_is_healthy, settle.MIRROR_PODS_SECONDS)

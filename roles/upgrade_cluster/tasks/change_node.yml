@@ -60,7 +60,7 @@
   when: __upgrade_cluster_windows
 
 # A node that is down uses up the one unavailable pod that the rollout of kube-proxy allows, so the rollout stalls
-# (rollingUpdate in pkg/controller/daemon/update.go).
+# (rollingUpdate in pkg/controller/daemon/update.go). That includes a node that --limit leaves out.
 - name: Replace the node's outdated kube-proxy
   kubeops.cluster.node_step: {function: "upgrade/upgrade_steps.py:kube_proxy"}
-  when: __plan_upgrade_found.down | default([]) | length > 0 and not __upgrade_cluster_windows
+  when: __plan_upgrade_found.not_ready | default([]) | length > 0 and not __upgrade_cluster_windows

@@ -39,7 +39,7 @@ def test_batches_keep_their_order_and_other_hosts_run_no_task_for_them(tmp_path:
 @FULL_ONLY
 def test_an_upgrade_never_connects_to_a_worker_that_is_down(tmp_path: Path) -> None:
     answers = planned(upgrade_plan=of_workers([["w2"]], HOP), upgrade_node_facts=FACTS)
-    answers["upgrade_cluster_facts"]["down"] = ["w1"]
+    answers["upgrade_cluster_facts"].update(down=["w1"], not_ready=["w1"])
     stage = Rehearsal(tmp_path, {"control_plane": ["cp1"], "workers": ["w1", "w2"]}, ["w1"], answers, builtins=STAND_IN)
     (tmp_path / "manifest.json").write_text("{}")
     source = {"kubeops_package_source": "bundle", "kubeops_bundle": str(tmp_path)}
@@ -49,6 +49,18 @@ def test_an_upgrade_never_connects_to_a_worker_that_is_down(tmp_path: Path) -> N
     assert "w1" not in {call.host for call in stage.calls}
     assert (asked["upgrade_plan"]["down"], asked["kube_proxy_pod"]) == (["w1"], {"node": "w2"})
     assert "coredns_spread" in asked
+
+
+@FULL_ONLY
+def test_kube_proxy_is_replaced_while_a_node_outside_the_run_is_not_ready(tmp_path: Path) -> None:
+    answers = planned(upgrade_plan=of_workers([["w2"]], HOP), upgrade_node_facts=FACTS)
+    answers["upgrade_cluster_facts"].update(down=[], not_ready=["w1"])
+    stage = Rehearsal(tmp_path, {"control_plane": ["cp1"], "workers": ["w2"]}, answers=answers, builtins=STAND_IN)
+    (tmp_path / "manifest.json").write_text("{}")
+    source = {"kubeops_package_source": "bundle", "kubeops_bundle": str(tmp_path)}
+    run = stage.run([role("upgrade_cluster")], kubeops_version="1.36.3", **source)
+    assert run.returncode == 0, run.stdout
+    assert [call.asked for call in stage.calls if call.module == "kube_proxy_pod"] == [{"node": "w2"}]
 
 
 @FULL_ONLY

@@ -3,12 +3,16 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+from typing import Any
+
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.upgrade.assemble import Seen
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.upgrade.settle import down_workers
 from ansible_collections.kubeops.cluster.plugins.module_utils._version.judge import judge_mapping
 from ansible_collections.kubeops.cluster.plugins.module_utils._version.upgrade_path import UpgradeRequest
 from ansible_collections.kubeops.cluster.plugins.module_utils._version.version import KubeVersion
+from ansible_collections.kubeops.cluster.plugins.modules import upgrade_cluster_facts
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.upgrade import upgrade_steps
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._plan import sources
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.upgrade.gates import Limits
@@ -26,6 +30,13 @@ def test_an_outage_is_no_reason_to_leave_workers_out(states: str, down: list[str
         for number, state in enumerate(states)
     ]
     assert down_workers(nodes) == down
+
+
+def test_a_worker_that_died_in_its_maintenance_is_not_ready_but_not_down(monkeypatch: pytest.MonkeyPatch) -> None:
+    nodes = [{"name": name, "roles": [], "ready": name != "w2", "long_down": False} for name in ("w1", "w2", "w3")]
+    monkeypatch.setattr(upgrade_cluster_facts.cluster, "health", lambda: {"nodes": nodes})
+    module: Any = SimpleNamespace(params={"only_down": True})
+    assert upgrade_cluster_facts.observe(module) == {"changed": False, "down": [], "not_ready": ["w2"]}
 
 
 @pytest.mark.parametrize(("kubelet", "refused"), [("v1.33.4", {}), ("v1.32.9", {"gate.down": "error"})])
