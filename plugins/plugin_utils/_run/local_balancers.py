@@ -23,7 +23,7 @@ from ...module_utils._core.errors import Refusal
 from ...module_utils._core.finding import some
 from ...module_utils._network.load_balancer import server
 from ...module_utils._network.load_balancer.kind import LOCAL
-from . import fan_out
+from . import fan_out, observed
 from .control_plane import GROUP, ControlPlanes
 from .host import Host, unique
 
@@ -93,7 +93,10 @@ class LocalBalancers:
         return {name for result in results.values() for name in result.get("drained", ())}
 
     def _call(self, names: Sequence[str], **options: Any) -> Results:
-        return call_each(self.host, names, lambda name: self.nodes.run_on(name, MODULE, options))
+        """Skips the workers that the run leaves out because they are down: each would cost a connection timeout."""
+        down = {*(self.host.get(observed.DOWN) or {}).get("hosts", ())} - {*self.host.get("ansible_play_hosts", ())}
+        due = [name for name in names if name not in down]
+        return call_each(self.host, due, lambda name: self.nodes.run_on(name, MODULE, options))
 
 
 def call_each(host: Host, names: Sequence[str], call: fan_out.Call) -> Results:

@@ -23,6 +23,8 @@ LIVE, INVENTORY = "__preflight_live", "__preflight_inventory"
 FIRST_PROBE = "__inventory_probe"
 # add_nodes asks a control plane for the Nodes before preflight runs.
 NODES = "__registered_nodes"
+# The workers that an upgrade, patch or migration has found to be down.
+DOWN = "__plan_upgrade_down"
 # The result of cni_bridge on each existing node in add_nodes.
 ROUTES = "__cni_routes"
 # What a diagnosis has found on a host.

@@ -86,6 +86,15 @@ def test_an_unreachable_worker_does_not_stop_an_upgrade(tmp_path: Path) -> None:
     assert nodes.rounds() == [("drain", ALL), ("close", ["w1"]), ("ready", ALL)]
 
 
+def test_workers_that_are_left_out_as_down_are_not_called(tmp_path: Path) -> None:
+    """w2 is down too, but a migration keeps it in the play."""
+    nodes: Any = Nodes(tmp_path / "log", LAST)
+    present = ["cp1", "cp2", "w2"]
+    known = host(ansible_play_hosts=present, __plan_upgrade_down={"hosts": ["w1", "w2"]})
+    Maintenance(nodes, known, "cp1", Disruption(load_balancers=[])).around(dict)
+    assert nodes.rounds() == [("drain", present), ("ready", present)]
+
+
 def test_no_node_loses_its_last_api_server(tmp_path: Path) -> None:
     nodes: Any = Nodes(tmp_path / "log", LAST)
     with pytest.raises(Refusal, match="w1"):
