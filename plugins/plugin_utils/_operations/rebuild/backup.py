@@ -9,9 +9,8 @@ import mmap
 import posixpath
 import tarfile
 import zlib
-from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
+from typing import Any, TypedDict
 
 import yaml
 
@@ -21,7 +20,7 @@ from ....module_utils._core.runner import Programs, Runner
 from ....module_utils._etcd import bolt, packing, sealed, snapshot, snapshot_store, stored_snapshot
 from ....module_utils._etcd.sealed import CONTROL_PLANE, Files
 from ....module_utils._kube import kubeconfig
-from ....module_utils._kubeadm import cluster_configuration, encryption
+from ....module_utils._kubeadm import backup_traits, cluster_configuration, encryption
 from ....module_utils._kubeadm.probe import CONTROL_PLANE_LABEL
 from ....module_utils._operations.rebuild import needs, stored
 from ..._inventory.live_settings import arguments
@@ -31,6 +30,30 @@ from ..etcd import decrypted, since_migration
 
 IDENTITY, DECRYPTION = "kubeops_backup_key", "rebuild_cluster_decryption_file"
 ARCHIVE, ENCRYPTION = "rebuild_cluster_keys_archive", "kubeops_encryption_config"
+
+
+class Backup(TypedDict):
+    """file: what the members get. nodes: the addresses of each control plane node. files: the paths of its keys."""
+
+    cluster_name: str
+    taken_at: str
+    postdated: bool
+    path: str
+    file: str
+    sha256: str
+    revision: int
+    configuration: str
+    kubelet: str
+    endpoint: str
+    nodes: dict[str, list[str]]
+    pod_networks: list[str]
+    migrating: bool
+    proxy_variables: list[str]
+    traits: backup_traits.Traits
+    files: list[str]
+    left_out: list[str]
+    kubernetes_cas: list[str]
+    encryption_keys: list[str]
 
 
 def _file(host: Host, variable: str, purpose: str) -> str:
@@ -109,8 +132,8 @@ def _read(path: str, key_file: str, *, without_hash: bool) -> tuple[snapshot.Fac
         return facts, values
 
 
-def verified(host: Host, *, path: str) -> dict[str, Any]:
-    """Describe the backup; raises KubeopsError if it is damaged or incomplete. file: what the members get."""
+def verified(host: Host, *, path: str) -> Backup:
+    """Describe the backup; raises KubeopsError if it is damaged or incomplete."""
     path = str(Path(path).expanduser())
     if not Path(path).is_file():
         raise snapshot.missing(path)
@@ -123,8 +146,11 @@ def verified(host: Host, *, path: str) -> dict[str, Any]:
     has, cas = needs.summary(files), stored.authorities(values.get)
     _refuse_incomplete(path, list(needs.missing(has, configuration, cas, facts.encryption_keys)))
     nodes = stored.nodes(values, CONTROL_PLANE_LABEL)
+    origin = snapshot_store.origin(path, snapshot.read_manifest(path) or {}, clock.now())
     return {
-        **snapshot_store.origin(path, snapshot.read_manifest(path) or {}, clock.now()),
+        "cluster_name": origin["cluster_name"],
+        "taken_at": origin["taken_at"],
+        "postdated": origin["postdated"],
         "path": path,
         "file": path if host["ansible_check_mode"] else decrypted.copy(path, key_file),
         "sha256": facts.sha256,
@@ -154,6 +180,6 @@ def _refuse_incomplete(path: str, missing: list[str]) -> None:
         )
 
 
-def documents(backup: Mapping[str, Any]) -> tuple[dict[str, Any], dict[str, Any]]:
+def documents(backup: Backup) -> tuple[dict[str, Any], dict[str, Any]]:
     """The ClusterConfiguration and the KubeletConfiguration of a verified backup."""
     return yaml.safe_load(str(backup["configuration"])), yaml.safe_load(str(backup["kubelet"])) or {}

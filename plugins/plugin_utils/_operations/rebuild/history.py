@@ -7,8 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from pathlib import Path
-from types import MappingProxyType
-from typing import Any
+from typing import Any, TypedDict
 
 from ansible.errors import AnsibleError
 from ansible.module_utils.parsing.convert_bool import boolean
@@ -20,31 +19,41 @@ from ....module_utils._etcd import retention, sealed, snapshot_store
 from ....module_utils._etcd.ship.catalog import Catalog
 from ....module_utils._kubeadm import backup_traits
 from ..._run.host import Host
-from ..._run.inputs import PerHost, Result
+from ..._run.inputs import PerHost
 from ..._run.output_path import output_path
 from ..._run.step import SHOWN
 from ..etcd import etcd_fetch, rescued_copies
 from ..etcd.etcd_newer_snapshots import etcd_newer_snapshots
+from .backup import Backup
 
-NONE: Result = MappingProxyType({"snapshot": "", "traits": {}})
+NONE: Later = {"snapshot": "", "traits": {}}
 # With these flags, sa.key does not sign the tokens.
 OTHER_SIGNER = ("service-account-signing-key-file", "service-account-signing-endpoint")
 
 
-def later(host: Host, *, backup: Result) -> dict[str, Any]:
-    """Describe the newest later backup with keys. snapshot: its value for kubeops_snapshot; empty if there is none."""
+class Later(TypedDict, total=False):
+    """snapshot: its value for kubeops_snapshot; empty if there is none."""
+
+    snapshot: str
+    traits: backup_traits.Traits
+    incomplete: bool
+    shown: list[str]
+
+
+def later(host: Host, *, backup: Backup) -> Later:
+    """Describe the newest later backup with keys."""
     targets = _targets(host)
     found = [*_on_targets(targets, backup), *_on_controller(host, backup, targets.failed)]
-    known = [one for one in found if _traits(one["manifest"])]
+    known = [snapshot for snapshot in found if _traits(snapshot["manifest"])]
     if not backup["taken_at"]:
-        known = [one for one in known if one["manifest"].get("revision", 0) > backup["revision"]]
+        known = [snapshot for snapshot in known if snapshot["manifest"].get("revision", 0) > backup["revision"]]
     newer = etcd_newer_snapshots(known, backup["taken_at"], backup["revision"], backup["postdated"])
-    newer = [one for one in newer if backup_traits.SA in _traits(one["manifest"])] or newer
+    newer = [snapshot for snapshot in newer if backup_traits.SA in _traits(snapshot["manifest"])] or newer
     return {
         "snapshot": newer[-1]["path"] if newer else "",
         "traits": _traits(newer[-1]["manifest"]) if newer else {},
         "incomplete": bool(newer and newer[-1]["manifest"][sealed.FIELD].get("missing")),
-        SHOWN: [f"WARNING: a backup location was not checked for newer keys. {error}" for error in targets.failed],
+        "shown": [f"WARNING: a backup location was not checked for newer keys. {error}" for error in targets.failed],
     }
 
 
@@ -67,7 +76,7 @@ def _targets(host: Host) -> Catalog:
         return Catalog(failed=["etcd_backup_targets uses a variable that this run does not have."])
 
 
-def _on_targets(targets: Catalog, backup: Result) -> Iterator[dict[str, Any]]:
+def _on_targets(targets: Catalog, backup: Backup) -> Iterator[dict[str, Any]]:
     """From the newest, until one has keys or is too old: each manifest costs a request."""
     for entry in reversed(targets.entries):
         manifest = targets.manifest(entry)
@@ -79,7 +88,7 @@ def _on_targets(targets: Catalog, backup: Result) -> Iterator[dict[str, Any]]:
             return
 
 
-def _on_controller(host: Host, backup: Result, failed: list[str]) -> Iterator[dict[str, Any]]:
+def _on_controller(host: Host, backup: Backup, failed: list[str]) -> Iterator[dict[str, Any]]:
     """failed: gets the errors."""
     entries: list[retention.Entry] = []
     try:
@@ -96,17 +105,17 @@ def _on_controller(host: Host, backup: Result, failed: list[str]) -> Iterator[di
                 failed.append(str(error))
 
 
-def retired(backup: Result, newest: Result, seen: Mapping[str, Mapping[str, Any]]) -> Iterator[str]:
-    """The evidence that keys of the backup were replaced (pure). newest: see later. seen: each host's observation."""
+def retired(backup: Backup, newest: Later, seen: Mapping[str, Mapping[str, Any]]) -> Iterator[str]:
+    """The evidence that keys of the backup were replaced (pure). seen: each host's observation."""
     if keys := backup_traits.retired(backup["traits"], newest["traits"]):
         yield f"{newest['snapshot']} has a newer {', '.join(keys)}"
-    tokens = [(at, key, name) for name, one in seen.items() for key, at in one["token_signers"].items()]
+    tokens = [(at, key, name) for name, node in seen.items() for key, at in node["token_signers"].items()]
     own = backup["traits"].get(backup_traits.SA)
     if tokens and own and not any(flag in backup["configuration"] for flag in OTHER_SIGNER):
         __, key, name = max(tokens)
         if key not in own:
             yield f"the newest token of a pod, on {name}, is from another service account key"
-    trusted = {name: one["kubernetes_cas"] for name, one in seen.items() if one["kubernetes_cas"]}
+    trusted = {name: node["kubernetes_cas"] for name, node in seen.items() if node["kubernetes_cas"]}
     if trusted and {*backup["kubernetes_cas"]}.difference(*trusted.values()):
         yield f"it has a CA that is not trusted by {some(list(trusted))}"
 

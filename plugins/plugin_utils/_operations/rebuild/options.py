@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Module options of the role rebuild_cluster. backup: see backup.verified. plan: see plan.decide."""
+"""Module options of the role rebuild_cluster."""
 
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ from ..._inventory.cluster_nodes import cluster_nodes, node_names
 from ..._inventory.live_settings import ETCD_FILES
 from ..._rules.preflight.rules_node import KUBELET_PORT
 from ..._run.host import Host, named, unique
-from ..._run.inputs import Result
 from ..create import control_plane
 from ..etcd import etcd
 from ..etcd.etcd_restore import DIRECTORY
-from .backup import documents, keys
+from .backup import Backup, documents, keys
+from .plan import Plan
 
 
-def observation(host: Host, *, backup: Result) -> dict[str, Any]:
+def observation(host: Host, *, backup: Backup) -> dict[str, Any]:
     """What to look for. The new hosts probe the old addresses, except those that an observed host has now."""
     stored, member = documents(backup)[0]["etcd"], host.name in host.group("etcd")
     stacked = (stored.get("local") or {}).get("dataDir")
@@ -37,9 +37,10 @@ def observation(host: Host, *, backup: Result) -> dict[str, Any]:
     }
 
 
-def _old(host: Host, backup: Result) -> list[dict[str, Any]]:
+def _old(host: Host, backup: Backup) -> list[dict[str, Any]]:
     ports = (int(host.setting("kubeops_api_port")), KUBELET_PORT, *access.PORTS)
     urls = map(urlsplit, (documents(backup)[0]["etcd"].get("external") or {}).get("endpoints", ()))
+    old: list[tuple[str, str | None, int]]
     old = [(name, address, port) for name, own in backup["nodes"].items() for address in own for port in ports]
     old += [("etcd", url.hostname, url.port or access.CLIENT_PORT) for url in urls]
     reused = unique(
@@ -50,12 +51,12 @@ def _old(host: Host, backup: Result) -> list[dict[str, Any]]:
     return [{"host": name, "address": at, "ports": [{"port": port}]} for name, at, port in old if at not in reused]
 
 
-def mark(_host: Host, *, backup: Result) -> dict[str, Any]:
+def mark(_host: Host, *, backup: Backup) -> dict[str, Any]:
     """The file by which a repeated run recognizes its hosts."""
     return {"files": [{"path": MARK, "content": f"{backup['sha256']}\n", "backup": False}]}
 
 
-def etcd_authority(host: Host, *, backup: Result) -> dict[str, Any] | None:
+def etcd_authority(host: Host, *, backup: Backup) -> dict[str, Any] | None:
     """The CA of an external etcd. Without it, the role etcd creates a new one."""
     found = keys(host, backup["path"], str(backup["configuration"])).get(sealed.ETCD)
     if not found or host.name != host["etcd_ca_host"]:
@@ -64,12 +65,12 @@ def etcd_authority(host: Host, *, backup: Result) -> dict[str, Any] | None:
     return {"files": [{"path": path, "content": found[path], "mode": modes[path], "secret": True} for path in found]}
 
 
-def timer_files(host: Host, *, backup: Result) -> dict[str, Any]:
+def timer_files(host: Host, *, backup: Backup) -> dict[str, Any]:
     """The settings and credentials that the backup timer had. create_cluster then installs it."""
     return {"options": {"files": keys(host, backup["path"], str(backup["configuration"])).get(sealed.TIMER, {})}}
 
 
-def _restore(backup: Result, plan: Result) -> dict[str, Any]:
+def _restore(backup: Backup, plan: Plan) -> dict[str, Any]:
     return {
         "snapshot": f"{DIRECTORY}/{PurePosixPath(backup['file']).name}",
         "expect_sha256": backup["sha256"],
@@ -79,22 +80,22 @@ def _restore(backup: Result, plan: Result) -> dict[str, Any]:
     }
 
 
-def _token(plan: Result) -> str:
+def _token(plan: Plan) -> str:
     """A new cluster ID keeps old members out."""
     return f"rebuild-{plan['above_revision']}"
 
 
-def member(host: Host, *, backup: Result, plan: Result) -> dict[str, Any]:
+def member(host: Host, *, backup: Backup, plan: Plan) -> dict[str, Any]:
     """Options of etcd_restore for a member of an external etcd."""
     return {
         **_restore(backup, plan),
         "name": etcd.own(host)["name"],
-        "initial_cluster": {one["name"]: one["peer_url"] for one in etcd.members(host)},
+        "initial_cluster": {peer["name"]: peer["peer_url"] for peer in etcd.members(host)},
         "cluster_token": _token(plan),
     }
 
 
-def first_node(host: Host, *, backup: Result, plan: Result) -> dict[str, Any]:
+def first_node(host: Host, *, backup: Backup, plan: Plan) -> dict[str, Any]:
     """The node starts with the settings of the backup, so that its data fits. create_cluster applies the inventory."""
     cluster, kubelet = documents(backup)
     if external := control_plane.external_etcd(host):

@@ -6,9 +6,9 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import PurePosixPath
-from typing import Any
+from typing import Any, TypedDict
 
 from ....module_utils._core import clock, paths
 from ....module_utils._core.errors import Refusal
@@ -21,12 +21,12 @@ from ....module_utils._operations.migration.network_model import SUPPORTED
 from ..._inventory.cluster_nodes import cluster_nodes, node_names
 from ..._inventory.live_settings import arguments, canonical
 from ..._run.host import WINDOWS, Host, unique
-from ..._run.inputs import PerHost, Result
-from ..._run.step import SHOWN
+from ..._run.inputs import PerHost
 from ..create import control_plane
 from ..etcd import etcd, since_migration
 from . import history
-from .backup import documents
+from .backup import Backup, documents
+from .history import Later
 
 Seen = Mapping[str, Mapping[str, Any]]
 ENCRYPTED, RETIRED = "kubeops_encryption_at_rest", "rebuild_cluster_retired_keys"
@@ -35,6 +35,22 @@ MIGRATED = (
     "and get newer objects back with restore_objects"
 )
 REVISIONS_PER_SECOND = 1_000_000
+
+
+class Plan(TypedDict):
+    """first: the node to start; empty if it runs. members: the hosts that restore the snapshot.
+
+    marked: those rebuilt. empty_workers: those that must join again.
+    """
+
+    first: str
+    members: list[str]
+    marked: list[str]
+    empty_workers: list[str]
+    above_revision: int
+    hardening: str
+    changes: list[dict[str, str]]
+    shown: list[str]
 
 
 def _refuse(rule: str, what: str, evidence: Iterable[str], fix: str) -> None:
@@ -62,10 +78,10 @@ def request(host: Host) -> None:
     )
 
 
-def inventory(host: Host, *, backup: Result, later: Result = history.NONE) -> None:
-    """Refuse a backup that does not fit the inventory. host: a control plane node. later: see history.later."""
+def inventory(host: Host, *, backup: Backup, later: Later = history.NONE) -> None:
+    """Refuse a backup that does not fit the inventory. host: a control plane node."""
     cluster, name = documents(backup)[0], host.setting("kubeops_cluster_name")
-    names = [one for one in (backup["cluster_name"], cluster.get("clusterName")) if one]
+    names = [stored for stored in (backup["cluster_name"], cluster.get("clusterName")) if stored]
     _refuse(
         "another_cluster",
         "the backup is from another cluster",
@@ -86,7 +102,7 @@ def inventory(host: Host, *, backup: Result, later: Result = history.NONE) -> No
         (f"{what} is {new}, but the backup has {old}" for what, (new, old) in differing.items()),
         _in_two_steps(backup, later, otherwise) if _fits(later, differing) else otherwise,
     )
-    known = {*backup["files"], *(one["path"] for one in (control_plane.files(host) or {}).get("files", ()))}
+    known = {*backup["files"], *(file["path"] for file in (control_plane.files(host) or {}).get("files", ()))}
     flags = arguments(cluster.get("apiServer")).items()
     _refuse(
         "incomplete_backup",
@@ -96,10 +112,10 @@ def inventory(host: Host, *, backup: Result, later: Result = history.NONE) -> No
     )
 
 
-def _fits(later: Result, differing: Mapping[str, tuple[Any, Any]]) -> bool:
+def _fits(later: Later, differing: Mapping[str, tuple[Any, Any]]) -> bool:
     """Whether the later backup has the inventory's values of these settings."""
     traits = later["traits"]
-    has = {
+    has: dict[str, Sequence[str]] = {
         "kubeops_version": [version.removeprefix("v") for version in traits.get("version", ())],
         "kubeops_endpoint": traits.get("endpoint", ()),
         ENCRYPTED: ["true"] if traits.get("encryption") else [],
@@ -107,7 +123,7 @@ def _fits(later: Result, differing: Mapping[str, tuple[Any, Any]]) -> bool:
     return all(new in has.get(what, ()) for what, (new, __) in differing.items())
 
 
-def _in_two_steps(backup: Result, later: Result, otherwise: str) -> str:
+def _in_two_steps(backup: Backup, later: Later, otherwise: str) -> str:
     """A restore keeps the keys, the version and the endpoint of the machines."""
     if later.get("incomplete"):
         return otherwise
@@ -132,7 +148,7 @@ def _use_old_settings(host: Host, differing: Mapping[str, tuple[Any, Any]]) -> s
     return ". ".join(unique(["set the backup's values"], [advice[what] for what in differing if what in advice]))
 
 
-def _settings(host: Host, backup: Result) -> Iterator[tuple[str, Any, Any]]:
+def _settings(host: Host, backup: Backup) -> Iterator[tuple[str, Any, Any]]:
     """Each setting with its values in the inventory and in the backup. Others keep the backup's if they are not set."""
     cluster, kubelet = documents(backup)
     address = cluster_nodes([host.name], host.hostvars)[0]["address"]
@@ -153,16 +169,12 @@ def _settings(host: Host, backup: Result) -> Iterator[tuple[str, Any, Any]]:
             yield f"kubeops_{name}", canonical(host[f"kubeops_{name}"]), canonical(cluster["networking"].get(field))
 
 
-def decide(host: Host, *, backup: Result, observed: PerHost, later: Result = history.NONE) -> dict[str, Any]:
-    """Refuse, or return the plan.
-
-    first: the node to start; empty if it runs. members: the hosts that restore the snapshot. marked: those rebuilt.
-    empty_workers: those that must join again.
-    """
+def decide(host: Host, *, backup: Backup, observed: PerHost, later: Later = history.NONE) -> Plan:
+    """Refuse, or return the plan."""
     request(host)
     seen = {name: observed[name]["observed"] for name in host["ansible_play_hosts"]}
     nodes, members = host.group("control_plane"), host.group("etcd")
-    ours = [name for name, one in seen.items() if one["mark"] == backup["sha256"]]
+    ours = [name for name, node in seen.items() if node["mark"] == backup["sha256"]]
     survivors = [name for name in members if seen[name]["has_data"] and name not in ours]
     begun = [name for name in nodes if _is_used(seen[name], member=name in members)]
     _refuse_other_rebuild(seen, [name for name in (*begun, *survivors) if name not in ours])
@@ -181,23 +193,23 @@ def decide(host: Host, *, backup: Result, observed: PerHost, later: Result = his
         "empty_workers": [name for name in host.group("workers") if name in seen and not seen[name]["joined"]],
         # Clients may have seen the revisions of a later restore, which no disk remembers. The clock outruns them.
         "above_revision": int(clock.now().timestamp()) * REVISIONS_PER_SECOND,
-        "hardening": profiles.strongest(one["hardening"] for one in seen.values()),
+        "hardening": profiles.strongest(node["hardening"] for node in seen.values()),
         "changes": list(_changes(host, backup, first, restored, retired)),
-        SHOWN: [
+        "shown": [
             f"Backup of the cluster at {backup['endpoint']} with CA {backup['kubernetes_cas'][0][:12]}, taken at "
             f"{backup['taken_at'] or 'an unknown time'}. "
             + ("etcd has survived, and keeps its data." if survivors else "Later changes are lost."),
-            *(f"WARNING: retired keys become valid again, so rotate them afterwards: {one}." for one in retired),
+            *(f"WARNING: retired keys become valid again, so rotate them afterwards: {why}." for why in retired),
             *_lost_proxy({name: seen[name] for name in nodes}, backup),
         ],
     }
 
 
-def _lost_proxy(nodes: Seen, backup: Result) -> Iterator[str]:
+def _lost_proxy(nodes: Seen, backup: Backup) -> Iterator[str]:
     """Only a warning, because a patch may set the variables. The configuration has those of extraEnvs."""
     inherited = {name for name in backup["proxy_variables"] if name not in backup["configuration"]}
-    for name, one in nodes.items():
-        if lost := sorted(inherited.difference(one["proxy_variables"])):
+    for name, node in nodes.items():
+        if lost := sorted(inherited.difference(node["proxy_variables"])):
             yield f"WARNING: the old control plane had {', '.join(lost)}, which /etc/environment on {name} lacks."
 
 
@@ -229,7 +241,7 @@ def _refuse_living(seen: Seen, begun: list[str], ours: list[str]) -> None:
     )
 
 
-def _refuse_retired(evidence: list[str], backup: Result, later: Result) -> None:
+def _refuse_retired(evidence: list[str], backup: Backup, later: Later) -> None:
     rotated = backup_traits.retired(backup["traits"], later["traits"])
     otherwise = "use a backup from after the rotation"
     _refuse(
@@ -241,11 +253,11 @@ def _refuse_retired(evidence: list[str], backup: Result, later: Result) -> None:
     )
 
 
-def _refuse_other_authority(seen: Seen, backup: Result, later: Result) -> None:
+def _refuse_other_authority(seen: Seen, backup: Backup, later: Later) -> None:
     rotated = {*later["traits"].get("ca", ())} - {*backup["traits"]["ca"]}
     otherwise = f"use a backup with their CA. If there is none, reinstall these hosts, and add -e {RETIRED}=true"
     cas = {*backup["kubernetes_cas"]}
-    others = [name for name, one in seen.items() if one["kubernetes_cas"] and cas.isdisjoint(one["kubernetes_cas"])]
+    others = [name for name, node in seen.items() if node["kubernetes_cas"] and cas.isdisjoint(node["kubernetes_cas"])]
     _refuse(
         "another_cluster",
         "the backup is from another cluster, or from before a CA rotation",
@@ -254,18 +266,19 @@ def _refuse_other_authority(seen: Seen, backup: Result, later: Result) -> None:
     )
 
 
-def _refuse_unfit_etcd(members: Seen, backup: Result) -> None:
+def _refuse_unfit_etcd(members: Seen, backup: Backup) -> None:
     """A surviving etcd is newer than any backup, so it is used as it is."""
     _refuse(
         "etcd_survives",
         "the external etcd still has data, but is not healthy",
-        (f"{name} is down, empty or without quorum" for name, one in members.items() if not one["etcd"]),
+        (f"{name} is down, empty or without quorum" for name, member in members.items() if not member["etcd"]),
         "repair etcd to keep its data, or reinstall all of its hosts to return to the backup",
     )
-    for served in (one["etcd"] for one in members.values()):
+    settings = (backup["configuration"], backup["kubelet"])
+    for served in (member["etcd"] for member in members.values()):
         differences = {
             "it has another CA": {*served["kubernetes_cas"]}.isdisjoint(backup["kubernetes_cas"]),
-            "it has other settings": any(served[name] != backup[name] for name in ("configuration", "kubelet")),
+            "it has other settings": (served["configuration"], served["kubelet"]) != settings,
             "it has newer encryption keys": {*served["encryption_keys"]} - {*backup["encryption_keys"]},
         }
         _refuse(
@@ -277,7 +290,7 @@ def _refuse_unfit_etcd(members: Seen, backup: Result) -> None:
 
 
 def _changes(
-    host: Host, backup: Result, first: str, members: list[str], retired: list[str]
+    host: Host, backup: Backup, first: str, members: list[str], retired: list[str]
 ) -> Iterator[dict[str, str]]:
     nodes, source = host.group("control_plane"), f"{PurePosixPath(backup['path']).name}, SHA-256 {backup['sha256']}"
     gone = sorted({*backup["nodes"]} - set(node_names(nodes, host.hostvars)))
