@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 from dataclasses import asdict, replace
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypedDict, cast
 
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._etcd.model import Member
@@ -27,6 +27,35 @@ if TYPE_CHECKING:
     from ....module_utils._core.node_model import NodeFacts
 
 CONTROL_PLANE = "control_plane"
+
+
+class Turn(TypedDict):
+    """Tasks also get the other fields of removal.Turn."""
+
+    node: str
+    balanced: bool
+    stopped: bool
+    names: list[str]
+    balancers: list[str]
+    cordoned: list[str]
+
+
+class Plan(TypedDict):
+    """turns: one for each host to remove. drained: Nodes to drain. taking_part: hosts with any task.
+
+    balancers: remaining hosts whose haproxy may list a removed node. silent: unreachable hosts to remove.
+    deaf: unreachable load balancers. control_planes: how many remain. changes: the steps for display.
+    """
+
+    turns: list[Turn]
+    drained: list[str]
+    balancers: list[str]
+    silent: list[str]
+    deaf: list[str]
+    taking_part: list[str]
+    control_planes: int
+    asked: str
+    changes: list[dict[str, Any]]
 
 
 def leaving(host: Host) -> list[str]:
@@ -151,13 +180,8 @@ def _member(fields: Mapping[str, Any]) -> Member:
     return Member(**own, peer_urls=urls[0], client_urls=urls[1], full=fields["works"] and not fields["healthy"])
 
 
-def plan(host: Host, *, queried: Result, kubelets: Result, resets: PerHost) -> dict[str, Any]:
-    """The removal plan, from the results of cluster_facts, stale_nodes and the dry runs of the resets.
-
-    turns: one for each host to remove. drained: Nodes to drain. balancers: remaining hosts whose haproxy may list a
-    removed node. taking_part: hosts with any task. silent: unreachable hosts to remove. deaf: unreachable load
-    balancers. control_planes: how many remain. changes: the steps for display.
-    """
+def plan(host: Host, *, queried: Result, kubelets: Result, resets: PerHost) -> Plan:
+    """The removal plan, from the results of cluster_facts, stale_nodes and the dry runs of the resets."""
     _refuse_failed(host)
     if host.live.get("rotating_ca") and named(host["remove_node_returning"]):
         raise Refusal(
@@ -177,7 +201,7 @@ def plan(host: Host, *, queried: Result, kubelets: Result, resets: PerHost) -> d
     return {
         "turns": [
             {
-                **asdict(turn),
+                **cast("Turn", asdict(turn)),
                 "names": [turn.host, *going[turn.host]["addresses"]],
                 "balancers": _to_notify(host, staying, turns[place:]) if turn.balanced and not _local(host) else [],
                 "cordoned": [
@@ -254,7 +278,7 @@ def _to_notify(host: Host, staying: list[str], turns: list[removal.Turn]) -> lis
     return unique(staying, own)
 
 
-def next_steps(host: Host, *, decided: Result) -> dict[str, str]:
+def next_steps(host: Host, *, decided: Plan) -> dict[str, str]:
     """What the user has to do now."""
     silent, deaf = decided["silent"], decided["deaf"]
     gone = [name for name in leaving(host) if name not in named(host["remove_node_returning"])]
@@ -270,20 +294,20 @@ def next_steps(host: Host, *, decided: Result) -> dict[str, str]:
     return {"text": " ".join(line for line, due in lines.items() if due)}
 
 
-def disruption(host: Host, turn: Result) -> Disruption | None:
+def disruption(host: Host, turn: Turn) -> Disruption | None:
     """The plan has checked that the cluster can spare the node permanently, and the node may be down."""
     due = turn["stopped"] or turn["balancers"] or (turn["balanced"] and local_balancers.in_use(host))
     return Disruption(node=turn["node"], repair=True, load_balancers=turn["balancers"]) if due else None
 
 
-def begin(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any], *, turn: Result) -> Mapping[str, Any]:
+def begin(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any], *, turn: Turn) -> Mapping[str, Any]:
     """Take the node's API server out of service."""
     if found := disruption(host, turn):
         Maintenance(nodes, host, host.name, found).begin()
     return {}
 
 
-def abort(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any], *, turn: Result) -> Mapping[str, Any]:
+def abort(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any], *, turn: Turn) -> Mapping[str, Any]:
     """Put it back into service after a failed removal."""
     if found := disruption(host, turn):
         Maintenance(nodes, host, host.name, found).abort()

@@ -11,7 +11,7 @@ import re
 from collections.abc import Mapping
 from datetime import timedelta
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypedDict
 
 from ansible.module_utils.parsing.convert_bool import boolean
 
@@ -36,6 +36,12 @@ LAST_SNAPSHOTS = "~/kubeops-last-snapshots"
 STILL_THE_LAST = timedelta(days=1)
 WITHOUT = "to delete the cluster without a backup, add -e reset_cluster_snapshot=false"
 EXTERNAL_CA = re.compile(r"it lacks \S*ca\.key(, \S*ca\.key)*")
+
+
+class Saved(TypedDict, total=False):
+    """lines: how to rebuild the cluster from the final backup."""
+
+    lines: list[str]
 
 
 def cluster_name(host: Host) -> str:
@@ -170,7 +176,7 @@ def last_snapshot(host: Host, *, resets: PerHost) -> dict[str, Any]:
     return {"needed": data and wanted, "without_data": wanted and not data, "directory": directory}
 
 
-def refuse_unsaved(host: Host, *, taken: Result, disks: PerHost) -> dict[str, Any]:
+def refuse_unsaved(host: Host, *, taken: Result, disks: PerHost) -> Saved:
     """Require a backup on the controller that can rebuild the cluster, from this run or a recent interrupted one.
 
     disks: the results of etcd_data_facts. Another cluster may have the same name, so an earlier backup must have the
@@ -227,7 +233,7 @@ def _way_back(host: Host, path: str, manifest: Mapping[str, Any]) -> list[str]:
     ]
 
 
-def summary(host: Host, *, saved: PerHost) -> dict[str, Any]:
+def summary(host: Host, *, saved: Mapping[str, Saved]) -> dict[str, Any]:
     """Report the machines that were not reset, and how to get the cluster back."""
     names = [name for name in host["ansible_play_hosts_all"] if name not in host["ansible_play_hosts"]]
     lines = []
