@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import Any, TypedDict
 
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.finding import some
@@ -23,7 +23,7 @@ from ..._rules.installation import PACKAGES_BIN_DIR
 from ..._run import local_balancers
 from ..._run.control_plane import ControlPlanes
 from ..._run.host import Host, unique
-from ..._run.inputs import PerHost, Result
+from ..._run.inputs import PerHost
 from ..._run.maintenance import API_SERVER, Disruption, DryRun, of_plan
 from ..._run.step import SHOWN, Steps, on_demand, procedure
 from ..._run.vault import Vault
@@ -42,6 +42,18 @@ CLUSTER_PARTS = ("clients", "dns")
 ETCD_CLIENT = ("etcd-servers", "etcd-cafile", "etcd-certfile", "etcd-keyfile")
 # The variables that carried.py may read or set.
 VARIABLES = (*BY_NAME, *carried.ROLE_DEFAULTS)
+
+
+class Decided(TypedDict):
+    """variables: the inventory's new ones. facts: by host, those that put them into effect."""
+
+    variables: dict[str, Any]
+    edits: str
+    facts: dict[str, dict[str, Any]]
+    old_endpoints: list[str]
+    moves: bool
+    runtimes: list[str]
+    shown: list[str]
 
 
 def _nodes(host: Host) -> list[str]:
@@ -132,8 +144,8 @@ def etcd_problems(
         yield down, f"the etcd members {some(down)} are not healthy", "repair them first"
 
 
-def decide(host: Host, *, read: PerHost) -> dict[str, Any]:
-    """Refuse what is unsafe. Returns the inventory's new variables, and each host's facts that put them into effect."""
+def decide(host: Host, *, read: PerHost) -> Decided:
+    """Refuse what is unsafe."""
     found, control_planes = _found(host, read), cluster_nodes(host.group(CONTROL_PLANE), host.hostvars)
     _refuse_first(_cluster_problems(host, found), "take_over.cluster")
     seen = _seen(host, found, [node[key] for node in control_planes for key in ("name", "address")])
@@ -150,10 +162,10 @@ def decide(host: Host, *, read: PerHost) -> dict[str, Any]:
         "variables": values,
         "edits": edits,
         "facts": {name: shared if name in seen.own_overrides else values for name in found},
-        "old_endpoints": [one for one in old if one != endpoint],
+        "old_endpoints": [address for address in old if address != endpoint],
         "moves": seen.cluster["endpoint"] != endpoint,
         "runtimes": list(seen.part("runtime")),
-        SHOWN: list(carried.notes(seen)),
+        "shown": list(carried.notes(seen)),
     }
 
 
@@ -199,7 +211,7 @@ def _variable_problems(host: Host, seen: carried.Seen, values: Mapping[str, Any]
     yield secret, f"{some(secret)} would contain credentials", "add that setting to the variable, in Ansible Vault"
 
 
-def inventory(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any], *, decided: Result) -> dict[str, Any]:
+def inventory(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any], *, decided: Decided) -> dict[str, Any]:
     """Write the new variables, so that an interrupted run and all later ones have them."""
     directory = str(host.hostvars[host.group(CONTROL_PLANE)[0]].get("inventory_dir") or "")
     values, edits = decided["variables"], decided["edits"]
@@ -258,7 +270,7 @@ def everything(host: Host, *, old_endpoints: Sequence[str]) -> dict[str, Any]:
     }
 
 
-def due(host: Host, *, decided: Result, read: PerHost, parts: PerHost) -> dict[str, Any]:
+def due(host: Host, *, decided: Decided, read: PerHost, parts: PerHost) -> dict[str, Any]:
     """The hosts for the plays that act; none if nothing is left. An etcd member that is down comes first."""
     found = _found(host, read)
     planned = any(parts[name].get("plan") for name in found)
