@@ -21,7 +21,7 @@ from ..._run.inputs import Result
 from ..._run.maintenance import error_of
 from ..._run.step import SHOWN, Steps, procedure
 from . import export, query
-from .source import backup_key, path_of
+from .source import Source, backup_key, path_of
 
 ROLE, MODULE = "restore_objects", "kubeops.cluster.snapshot_objects"
 SELECTORS = tuple(f"{ROLE}_{name}" for name in ("namespaces", "kinds", "names", "labels", "query"))
@@ -75,25 +75,25 @@ def matched(nodes: ControlPlanes, host: Host, options: Mapping[str, Any]) -> dic
     return {"matches": query.matches(host[query.VARIABLE], _objects(nodes, host, {**options, "state": "listed"}))}
 
 
-def differences(_host: Host, *, planned: Result, source: Result) -> dict[str, Any]:
+def differences(_host: Host, *, planned: Result, source: Source) -> dict[str, Any]:
     """The comparison as a table."""
     summary = planned["summary"]
     counts = ", ".join(f"{summary['states'].get(state, 0)} {words}" for state, words in STATES.items())
     rows = [
         (
-            one["name"],
-            one["state"],
-            "refused" if one["obstacle"] else one["action"] or "none",
-            one["obstacle"] or one["note"],
+            row["name"],
+            row["state"],
+            "refused" if row["obstacle"] else row["action"] or "none",
+            row["obstacle"] or row["note"],
         )
-        for one in summary["objects"]
+        for row in summary["objects"]
     ]
     table = columns.aligned([("OBJECT", "STATE", "ACTION", "NOTE"), *rows], (80, 8, 8, 60)) if rows else []
     more = [f"... and {summary['unlisted']} more; narrow the selection to see them"] if summary["unlisted"] else []
     return {SHOWN: [f"Compared with {Path(source['path']).name}: {counts}", *table, *more, VOLUMES]}
 
 
-def changes(host: Host, *, planned: Result, source: Result) -> dict[str, Any]:
+def changes(host: Host, *, planned: Result, source: Source) -> dict[str, Any]:
     """The plan to approve. Its hashes also cover the objects' content, and the objects that are not listed."""
     summary, exports = planned["summary"], bool(host["restore_objects_dest"])
     if not exports:
@@ -107,11 +107,11 @@ def changes(host: Host, *, planned: Result, source: Result) -> dict[str, Any]:
         "seconds": 1 + total // OBJECTS_PER_SECOND,
     }
     single = [
-        {"change": f"{'export' if exports else one['action']} {one['name']}", "reason": one["note"] or "it is missing"}
-        for one in summary["objects"]
-        if one["action"] in due
+        {"change": f"{'export' if exports else row['action']} {row['name']}", "reason": row["note"] or "it is missing"}
+        for row in summary["objects"]
+        if row["action"] in due
     ]
-    return {"changes": [{"stage": ROLE, "host": CLUSTER, "seconds": 1, **one} for one in (whole, *single) if total]}
+    return {"changes": [{"stage": ROLE, "host": CLUSTER, "seconds": 1, **row} for row in (whole, *single) if total]}
 
 
 def exported(nodes: ControlPlanes, host: Host, options: Mapping[str, Any]) -> dict[str, Any]:

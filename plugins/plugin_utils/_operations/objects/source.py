@@ -8,7 +8,7 @@ from __future__ import annotations
 import secrets
 import shutil
 from pathlib import Path
-from typing import Any
+from typing import Any, TypedDict
 
 from ....module_utils._core import files, paths
 from ....module_utils._core.errors import KubeopsError, Refusal
@@ -23,6 +23,14 @@ DIRECTORY = f"{paths.STATE}/snapshot-objects"
 KEY = "kubeops_backup_key"
 
 
+class Source(TypedDict):
+    """plain: the path of the unpacked snapshot. facts: the fields of snapshot.Facts."""
+
+    path: str
+    plain: str
+    facts: dict[str, Any]
+
+
 def path_of(host: Host, variable: str) -> str:
     """The absolute path in a variable; empty if it is not set."""
     return str(Path(host[variable]).expanduser().resolve()) if host[variable] else ""
@@ -33,7 +41,7 @@ def backup_key(host: Host) -> str:
     return decrypted.key_file(host, KEY, rule="objects.request") if host[KEY] else ""
 
 
-def opened(host: Host, *, path: str) -> dict[str, Any]:
+def opened(host: Host, *, path: str) -> Source:
     """Verify and unpack the snapshot."""
     path = str(Path(path).expanduser())
     if packing.of(path).encryption != "none" and not (host[KEY] or decrypted.saved_key(host, path)):
@@ -47,7 +55,7 @@ def opened(host: Host, *, path: str) -> dict[str, Any]:
     return {"path": path, "plain": kept, "facts": facts.as_dict()}
 
 
-def chosen(host: Host, *, source: Result, checked: PerHost) -> dict[str, Any]:
+def chosen(host: Host, *, source: Source, checked: PerHost) -> dict[str, Any]:
     """Choose the node, and list the files that it needs. Refuses a snapshot that does not fit the cluster."""
     names = host["ansible_play_hosts"]
     node = next((name for name in names if "cluster" in checked[name]), "")
@@ -81,7 +89,7 @@ def _refuse_other_cluster(host: Host, facts: Result, cluster: Result) -> None:
         )
 
 
-def _old_keys(host: Host, source: Result, cluster: Result) -> str:
+def _old_keys(host: Host, source: Source, cluster: Result) -> str:
     """The EncryptionConfiguration from a complete backup; empty if the node has all keys, or if that is unknown."""
     needed = {key for key in source["facts"]["encryption_keys"] if key.partition(":")[0] in envelope.LOCAL_PROVIDERS}
     missing = needed - set(cluster["encryption_keys"] or needed)
