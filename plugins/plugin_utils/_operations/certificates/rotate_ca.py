@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from typing import Any
+from typing import Any, TypedDict, cast
 
 from ....module_utils._core.errors import Refusal
 from ....module_utils._kube.static_pod import KUBERNETES
@@ -26,12 +26,20 @@ COPIED = (PUBLISHED, model.SIGNED, WITHDRAWN)
 RESTARTED = {model.TRUSTED: WHOLE_NODE, model.SIGNED: KUBERNETES, model.DROPPED: WHOLE_NODE}
 
 
-def start(host: Host, *, found: PerHost) -> dict[str, Any]:
+class Started(TypedDict):
+    """holder: the control plane that has the new CAs and keys. left: those that are due, but wait for a later run."""
+
+    authorities: list[str]
+    holder: str
+    left: list[str]
+
+
+def start(host: Host, *, found: PerHost) -> Started:
     """Which CAs and keys are rotated, and the control plane that has the new ones."""
     control_planes = host.group("control_plane")
     results = {name: found[name] for name in control_planes}
-    started = report.start(control_planes, results)
-    selected = {one["name"] for result in results.values() for one in result.get("authorities", ())}
+    started = cast("Started", report.start(control_planes, results))
+    selected = {authority["name"] for result in results.values() for authority in result.get("authorities", ())}
     if model.SERVICE_ACCOUNT in selected - {*started["authorities"]} and not host["rotate_ca_made_before"]:
         raise Refusal(
             "the service account key does not expire, so rotate_ca_made_before must say when it is due",
@@ -44,7 +52,7 @@ def start(host: Host, *, found: PerHost) -> dict[str, Any]:
     return started
 
 
-def progress(host: Host, *, started: Result, cluster: Result, seen: PerHost) -> dict[str, Any]:
+def progress(host: Host, *, started: Started, cluster: Result, seen: PerHost) -> dict[str, Any]:
     """The stage of every node, and the reasons not to continue."""
     control_planes, present = host.group("control_plane"), host["ansible_play_hosts"]
     hosts = [*control_planes, *host.group("workers")]
@@ -64,7 +72,7 @@ def upcoming(authorities: Sequence[str], nodes: Iterable[Result], until: str) ->
     return [name for name in (model.CLUSTER, model.SERVICE_ACCOUNT) if name in authorities and name not in past]
 
 
-def stage(host: Host, *, started: Result) -> dict[str, Any]:
+def stage(host: Host, *, started: Started) -> dict[str, Any]:
     """What this stage does on a host.
 
     going: a rotation is in progress, so API availability is measured.
@@ -84,10 +92,10 @@ def stage(host: Host, *, started: Result) -> dict[str, Any]:
     }
 
 
-def node_stage(host: Host, *, started: Result) -> dict[str, Any]:
+def node_stage(host: Host, *, started: Started) -> dict[str, Any]:
     """Options of ca_rotation."""
     same = ("stage", "ends_within", "valid_for", "ca_valid_for", "kubeconfigs", "key_type")
-    chosen = {name: started[name] for name in ("authorities", "holder")}
+    chosen = {"authorities": started["authorities"], "holder": started["holder"]}
     return {**chosen, **{name: host[f"rotate_ca_{name}"] for name in same}}
 
 
