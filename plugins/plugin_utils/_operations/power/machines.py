@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterable, Sequence
-from typing import Any
+from typing import Any, TypedDict
 
 from ....module_utils._core import paths
 from ....module_utils._core.errors import KubeopsError, Refusal
@@ -47,13 +47,20 @@ PROBE = (
 )
 
 
+class Reachable(TypedDict):
+    """present: the hosts that have responded. absent: the others."""
+
+    present: list[str]
+    absent: list[str]
+
+
 def of_cluster(host: Host) -> list[str]:
     """All Linux hosts."""
     return unique(*map(host.group, GROUPS))
 
 
-def reachable(host: Host, *, seen: PerHost) -> dict[str, list[str]]:
-    """The hosts that have responded, and the others. Without any, a run would succeed and have done nothing."""
+def reachable(host: Host, *, seen: PerHost) -> Reachable:
+    """Refuse if no host has responded: the run would succeed and have done nothing."""
     present = [name for name in host["ansible_play_hosts"] if "services" in seen[name]]
     if not present:
         raise Refusal(

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
+from typing import Any, TypedDict
 
 from ....module_utils._core import clock, duration
 from ....module_utils._core.errors import Refusal
@@ -15,7 +15,7 @@ from ....module_utils._etcd.quorum import quorum
 from ....module_utils._host.systemd.hold import RUNNING
 from ..._run import commands
 from ..._run.host import Host
-from ..._run.inputs import PerHost, Result
+from ..._run.inputs import PerHost
 from ..._run.step import SHOWN
 from ..etcd import etcd
 from . import machines
@@ -26,7 +26,13 @@ CLOCK_SECONDS = 3600
 SHORTEST_WAIT_SECONDS = 10
 
 
-def deadline(host: Host) -> dict[str, Any]:
+class Deadline(TypedDict):
+    """at: in seconds since 1970."""
+
+    at: int
+
+
+def deadline(host: Host) -> Deadline:
     """When a wait ends. Ansible runs only a few hosts at a time, so their timeouts would add up."""
     seconds = str(host["start_cluster_timeout"])
     if not seconds.isdecimal():
@@ -34,7 +40,7 @@ def deadline(host: Host) -> dict[str, Any]:
     return {"at": int(clock.now().timestamp()) + int(seconds)}
 
 
-def remaining(_host: Host, *, until: Result) -> dict[str, Any]:
+def remaining(_host: Host, *, until: Deadline) -> dict[str, Any]:
     """The timeout of a host whose wait begins now."""
     return {"timeout": max(until["at"] - int(clock.now().timestamp()), SHORTEST_WAIT_SECONDS)}
 
