@@ -25,6 +25,7 @@ from ..._run.host import Host
 from ..._run.inputs import PerHost
 from ..._run.step import SHOWN, Steps, on_demand
 from ..._run.vault import Vault
+from .diagnosis import Diagnosis
 
 VARIABLE = "diagnose_cluster_archive"
 # The controller holds the files of all hosts in memory.
@@ -33,17 +34,17 @@ TOP = "diagnosis"
 FINDINGS = "findings.txt"
 
 
-def records(host: Host, *, diagnosed: PerHost) -> dict[str, Any]:
+def records(host: Host, *, diagnosed: Mapping[str, Diagnosis]) -> dict[str, Any]:
     """Options of node_records."""
     limit = min(NODE_BYTES, TOTAL_BYTES // len(host["ansible_play_hosts_all"]))
     return {"limit": limit, "findings": _findings(host, diagnosed)}
 
 
-def _findings(host: Host, diagnosed: PerHost) -> str:
-    return "".join(f"{line}\n" for line in diagnosed[host.name][SHOWN])
+def _findings(host: Host, diagnosed: Mapping[str, Diagnosis]) -> str:
+    return "".join(f"{line}\n" for line in diagnosed[host.name]["shown"])
 
 
-def save(host: Host, *, diagnosed: PerHost, collected: PerHost) -> dict[str, Any]:
+def save(host: Host, *, diagnosed: Mapping[str, Diagnosis], collected: PerHost) -> dict[str, Any]:
     """Write the archive, except in check mode."""
     path, hosts = _destination(str(host[VARIABLE])), list(host["ansible_play_hosts_all"])
     if host.get("ansible_check_mode"):

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import fields
 from pathlib import Path
-from typing import Any
+from typing import Any, TypedDict
 
 from ansible.errors import AnsibleError
 
@@ -38,6 +38,19 @@ from ..etcd.etcd_backup_settings import etcd_backup_settings
 from . import diagnosis, pod_test
 
 
+class Start(TypedDict):
+    """began: in seconds since 1970."""
+
+    began: float
+
+
+class Owner(TypedDict):
+    """kubespray: both the cluster and the inventory are Kubespray's. compares: drift can be checked."""
+
+    kubespray: bool
+    compares: bool
+
+
 def limits(host: Host) -> Limits:
     """The thresholds from the role's variables, which may be strings from the command line."""
     found = {}
@@ -52,7 +65,7 @@ def limits(host: Host) -> Limits:
     return Limits(**found)
 
 
-def begin(host: Host) -> dict[str, Any]:
+def begin(host: Host) -> Start:
     """Refuse invalid thresholds before any check, and return the start time."""
     limits(host)
     return {"began": clock.now().timestamp()}
@@ -71,8 +84,8 @@ def running_version(host: Host) -> dict[str, Any]:
     )
 
 
-def ownership(host: Host) -> dict[str, bool]:
-    """kubespray: both the cluster and the inventory are Kubespray's. compares: drift can be checked."""
+def ownership(host: Host) -> Owner:
+    """Who manages the cluster now."""
     nodes = (host.node_of(name).get("kubernetes") or {} for name in host["ansible_play_hosts"])
     theirs = bool(kubespray.control_planes(host["groups"]))
     by_kubespray = theirs and any(node.get("kubespray") for node in nodes)
@@ -186,8 +199,8 @@ def _declined(host: Host, name: str) -> list[str]:
 def report(
     host: Host,
     *,
-    start: Result,
-    owner: Result,
+    start: Start,
+    owner: Owner,
     plan: Result,
     cluster_health: Result,
     patches: Result,

@@ -11,6 +11,7 @@ from typing import TypedDict
 from ....module_utils._core.columns import padded
 from ....module_utils._core.finding import some
 from ....module_utils._version.verdict import OK
+from ..._rules.check.document import CheckData
 from ..._run.host import Host
 from ..._run.inputs import Result
 from ..create import cluster
@@ -23,7 +24,7 @@ class Closing(TypedDict):
     findings: list[Result]
 
 
-def checked(_host: Host, *, checks: Sequence[Result]) -> Closing:
+def checked(_host: Host, *, checks: Sequence[CheckData]) -> Closing:
     """The checks of check_cluster that are not ok, errors first."""
     others = sorted((check for check in checks if check["status"] != OK), key=lambda check: check["status"] != "error")
     lines = [padded([check["status"], f"{check['title']}: {check['summary']}"], [8]) for check in others]

@@ -49,6 +49,15 @@ class Substitute(TypedDict):
     host: str
 
 
+class Diagnosis(TypedDict):
+    """written: the content of each file, by path."""
+
+    ansible_stats: dict[str, Any]
+    causes: list[dict[str, Any]]
+    written: dict[str, str]
+    shown: list[str]
+
+
 def evidence(host: Host, *, collected: PerHost = NO_RESULTS) -> dict[str, Any]:
     """Options of node_evidence. collected: an earlier result, which shows the hosts that cannot read the cluster."""
     in_run = [name for name in host.group("control_plane") if name in host["ansible_play_hosts"]]
@@ -302,18 +311,19 @@ def gathered(host: Host, collected: PerHost, probed: PerHost, compared: PerHost 
     )
 
 
-def conclude(host: Host, *, collected: PerHost, probed: PerHost, compared: PerHost = NO_RESULTS) -> dict[str, Any]:
+def conclude(host: Host, *, collected: PerHost, probed: PerHost, compared: PerHost = NO_RESULTS) -> Diagnosis:
     """The causes, as data and as lines of text."""
     found = gathered(host, collected, probed, compared)
     causes = rank.ranked(found)
     plain = [rank.as_dict(cause, found.access) for cause in causes]
+    outcome = reported(
+        "diagnosis",
+        cluster=str(host.setting("kubeops_cluster_name")),
+        causes=[cause.rule for cause in causes],
+        file=host["diagnose_cluster_dest"],
+    )
     return {
-        **reported(
-            "diagnosis",
-            cluster=str(host.setting("kubeops_cluster_name")),
-            causes=[cause.rule for cause in causes],
-            file=host["diagnose_cluster_dest"],
-        ),
+        "ansible_stats": outcome["ansible_stats"],
         "causes": plain,
         "written": {host["diagnose_cluster_dest"]: as_json(plain)},
         "shown": [
@@ -321,7 +331,7 @@ def conclude(host: Host, *, collected: PerHost, probed: PerHost, compared: PerHo
             *rank.summary(found, causes),
             *migrating.lines(found),
             *left_out(host),
-            *([INLINE_VARIABLES] if any(one["commands"] for one in plain) and commands.omitted(OWN_PREFIX) else []),
+            *([INLINE_VARIABLES] if any(cause["commands"] for cause in plain) and commands.omitted(OWN_PREFIX) else []),
         ],
     }
 

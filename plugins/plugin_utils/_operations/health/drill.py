@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, TypedDict
 
 from ....module_utils._core import columns
 from ....module_utils._core.errors import KubeopsError, Refusal
@@ -39,6 +39,17 @@ FASTER = {
 }
 
 
+class Plan(TypedDict):
+    """host, node: the one to fail. observer: another control plane. patience, longest: timeouts in seconds."""
+
+    host: str
+    node: str
+    observer: str
+    ssh_port: int
+    patience: int
+    longest: int
+
+
 def refuse_production(host: Host) -> None:
     """Refuse a drill in production. The playbooks check this too, but the role may be used in another playbook."""
     hosts = unique(host.group("control_plane"), host.group("workers"), host["ansible_play_hosts"])
@@ -47,7 +58,7 @@ def refuse_production(host: Host) -> None:
         raise Refusal(found.message, f"{VARIABLE} is {found.value}", found.fix, rule=found.rule)
 
 
-def chosen(host: Host) -> dict[str, Any]:
+def chosen(host: Host) -> Plan:
     """Select the node to fail, a control plane that observes, and the timeouts in seconds."""
     refuse_production(host)
     nodes, name = named(host[f"{ROLE}_node"]), host["kubeops_cluster_name"]
@@ -59,11 +70,12 @@ def chosen(host: Host) -> dict[str, Any]:
             f"run with -e node=HOST and -e kubeops_confirm={name}",
             rule="drill.request",
         )
-    observers = [one for one in host.group("control_plane") if one in host["ansible_play_hosts"] and one != nodes[0]]
-    if not observers or nodes[0] not in host["ansible_play_hosts"]:
+    present = host["ansible_play_hosts"]
+    observers = [peer for peer in host.group("control_plane") if peer in present and peer != nodes[0]]
+    if not observers or nodes[0] not in present:
         raise Refusal(
             "The drill needs the node and another reachable control plane",
-            f"reachable hosts in this run: {', '.join(host['ansible_play_hosts'])}",
+            f"reachable hosts in this run: {', '.join(present)}",
             "run without --limit, on a cluster that has a control plane other than this node",
             rule="drill.hosts",
         )
@@ -78,7 +90,7 @@ def chosen(host: Host) -> dict[str, Any]:
     }
 
 
-def result(host: Host, *, plan: Result, pods: Result, moved: Result, returned: Result) -> dict[str, Any]:
+def result(host: Host, *, plan: Plan, pods: Result, moved: Result, returned: Result) -> dict[str, Any]:
     """Return the measured times; raises KubeopsError if a target was missed."""
     seconds = {**moved["seconds"], **returned["seconds"]}
     wanted = {name: target for name, target in targets(host).items() if name != "leader" or pods["leases"]}

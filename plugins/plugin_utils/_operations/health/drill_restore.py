@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from datetime import datetime
 from pathlib import Path, PurePosixPath
-from typing import Any
+from typing import Any, TypedDict
 
 from ....module_utils._core import clock, paths
 from ....module_utils._core.errors import KubeopsError, Refusal
@@ -34,7 +34,21 @@ KEY_FIX = (
 )
 
 
-def chosen(host: Host, *, stored: Result, fetched: str = "") -> dict[str, Any]:
+class Plan(TypedDict):
+    """backup: the snapshot's path on the controller. snapshot and the two key files are paths on the spare host."""
+
+    host: str
+    source: str
+    archive: str
+    snapshot: str
+    files: list[dict[str, str]]
+    backup: str
+    began: str
+    decryption_file: str
+    encryption_file: str
+
+
+def chosen(host: Host, *, stored: Result, fetched: str = "") -> Plan:
     """Select the spare host, the control plane that supplies the binaries, the snapshot, and the files to copy."""
     drill.refuse_production(host)
     present, names = host["ansible_play_hosts"], named(host[f"{ROLE}_host"] or host.get("node"))
@@ -90,7 +104,8 @@ def chosen(host: Host, *, stored: Result, fetched: str = "") -> dict[str, Any]:
         "files": files,
         "backup": snapshot,
         "began": began.isoformat(),
-        **{name: _place(name) if path else "" for name, path in given.items()},
+        "decryption_file": _place("decryption_file") if given["decryption_file"] else "",
+        "encryption_file": _place("encryption_file") if given["encryption_file"] else "",
     }
 
 
@@ -171,12 +186,12 @@ def _fix(finding: Result) -> str:
     return OTHER_BACKUP if rule == "data" else KEY_FIX
 
 
-def result(host: Host, *, stored: Result, plan: Result, done: Result) -> dict[str, Any]:
+def result(host: Host, *, stored: Result, plan: Plan, done: Result) -> dict[str, Any]:
     """Return the measured times; raises KubeopsError if a target was missed or data is unreadable."""
     fail = host.yes(f"{ROLE}_fail")
-    found = [{**one, "fix": _fix(one)} for one in done["findings"]]
-    findings = [Finding(**{**one, "hosts": (plan["host"],)}) for one in found]
-    if fail and any(one.level == ERROR for one in findings):
+    found = [{**finding, "fix": _fix(finding)} for finding in done["findings"]]
+    findings = [Finding(**{**fields, "hosts": (plan["host"],)}) for fields in found]
+    if fail and any(finding.level == ERROR for finding in findings):
         raise KubeopsError(f"The backup {plan['backup']} cannot be used in this drill\n{table(findings)}\n")
     all_of_it = (clock.now() - datetime.fromisoformat(plan["began"])).total_seconds()
     seconds = {}

@@ -23,6 +23,7 @@ from ..._run.step import Steps, on_demand, procedure
 from ..create import addons, bundle_files, repositories
 from ..create.container_runtime import BUNDLED
 from ..upgrade import exact_version
+from .check import Owner
 
 
 def facts(host: Host) -> dict[str, Any]:
@@ -32,7 +33,7 @@ def facts(host: Host) -> dict[str, Any]:
 
 
 def table(
-    nodes: ControlPlanes, host: Host, _options: Result, *, owner: Result, cluster_health: Result, pending: PerHost
+    nodes: ControlPlanes, host: Host, _options: Result, *, owner: Owner, cluster_health: Result, pending: PerHost
 ) -> dict[str, Any]:
     """rows: as plain data. lines: as text."""
     found = patches.rows(cluster_health, _nodes(host, cluster_health, pending), _sources(nodes, host, cluster_health))

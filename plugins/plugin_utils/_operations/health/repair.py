@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypedDict
 
 from ....module_utils._core import clock
 from ....module_utils._core.errors import Refusal
@@ -44,6 +44,21 @@ _CREATION: Steps = {
     for file in (cluster, container_runtime, kubernetes_packages, load_balancer, node_prep)
     for name, step in file.STEPS.items()
 }
+
+
+class Plan(TypedDict):
+    """nodes: the differences to remove, by host. objects_host: where to restore API objects."""
+
+    nodes: dict[str, list[dict[str, Any]]]
+    batches: list[list[str]]
+    in_maintenance: list[str]
+    left: list[str]
+    after_outage: bool
+    objects_host: str
+    network: list[str]
+    restarts: bool
+    changes: list[dict[str, Any]]
+    shown: list[str]
 
 
 def suspects(
@@ -177,8 +192,8 @@ def _interrupts(case: differences.Case) -> bool:
     return case.node.api_ready and not stopped.isdisjoint((model.ETCD, model.API_SERVER))
 
 
-def plan(host: Host, *, collected: PerHost, probed: PerHost, compared: PerHost) -> dict[str, Any]:
-    """nodes: the differences to remove, by host. objects_host: where to restore API objects. Raises Refusal."""
+def plan(host: Host, *, collected: PerHost, probed: PerHost, compared: PerHost) -> Plan:
+    """Raises Refusal if there is damage, and none of it can be repaired."""
     seen = diagnosis.gathered(host, collected, probed, compared)
     asked = named(host.get("node"))
     if unknown := [name for name in asked if name not in (node.host for node in seen.reachable)]:
@@ -188,32 +203,32 @@ def plan(host: Host, *, collected: PerHost, probed: PerHost, compared: PerHost) 
     cases = differences.cases(seen, symptoms)
     found = {name: case.differences for name, case in cases.items() if case.differences and name in (asked or cases)}
     due = {name: cases[name].repairable for name in found if cases[name].repairable}
-    balancers = any(one.component in model.BALANCERS for own in due.values() for one in own)
+    balancers = any(flaw.component in model.BALANCERS for own in due.values() for flaw in own)
     serving = [name for name in due if _interrupts(cases[name])]
     batches = [[name for name in due if name not in serving], *([name] for name in serving)]
-    left = [f"{name}, {one.path}: {one.obstacle}" for name, own in found.items() for one in own if one.obstacle]
+    left = [f"{name}, {flaw.path}: {flaw.obstacle}" for name, own in found.items() for flaw in own if flaw.obstacle]
     objects = () if asked else _objects(seen)
     network = [] if asked else network_objects.blamed(seen, differences.explain(seen, symptoms))
     if left and not (due or objects or network):
         raise Refusal("the damage cannot be repaired", "; ".join(left), "do what it says there", rule="repair.source")
-    changes = [(name, one.change, f"it {one.problem}") for name, own in due.items() for one in own]
-    changes += [("cluster", f"restore the {one['object']}", f"it {one['difference']}") for one in objects]
-    changes += [("cluster", f"restore the {one['object']}", f"it {network_objects.problem(one)}") for one in network]
+    changes = [(name, flaw.change, f"it {flaw.problem}") for name, own in due.items() for flaw in own]
+    changes += [("cluster", f"restore the {flaw['object']}", f"it {flaw['difference']}") for flaw in objects]
+    changes += [("cluster", f"restore the {flaw['object']}", f"it {network_objects.problem(flaw)}") for flaw in network]
     changes += [("cluster", "restart the pod network's agents", "its objects change")] if network else []
     shown = [f"{name}: {change}, because {reason}" for name, change, reason in changes]
     if not changes:
         causes = rank.ranked(seen)
         shown = ["No file or object needs a repair.", *(rank.table(causes, seen.access) if causes else ())]
     return {
-        "nodes": {name: [one.as_dict() for one in own] for name, own in due.items()},
+        "nodes": {name: [flaw.as_dict() for flaw in own] for name, own in due.items()},
         "batches": [batch for batch in batches if batch],
         # A maintenance ends with requests that need the rights of admin.conf.
-        "in_maintenance": [] if any(one["area"] == ADMIN for one in _objects(seen)) else serving,
+        "in_maintenance": [] if any(flaw["area"] == ADMIN for flaw in _objects(seen)) else serving,
         "left": left,
         "after_outage": balancers or not any(node.api_ready for node in seen.control_planes),
         "objects_host": seen.access.api_host if objects else "",
-        "network": [one["object"] for one in network],
-        "restarts": any(one["restarts"] for one in objects),
+        "network": [flaw["object"] for flaw in network],
+        "restarts": any(flaw["restarts"] for flaw in objects),
         "changes": [
             {"stage": "repair_cluster", "host": name, "change": change, "reason": reason, "seconds": 30}
             for name, change, reason in changes
@@ -230,12 +245,12 @@ def remaining(host: Host, *, collected: PerHost, probed: PerHost, compared: PerH
     return {"shown": [*(first if causes else ()), *rank.table(causes, seen.access), *diagnosis.left_out(host)]}
 
 
-def restore_objects(host: Host, *, planned: Result) -> dict[str, Any] | None:
+def restore_objects(host: Host, *, planned: Plan) -> dict[str, Any] | None:
     """Options of node_repair."""
     return {"stage": "objects"} if host.name == planned["objects_host"] else None
 
 
-def disruption(_host: Host, _dry_run: DryRun, *, planned: Result) -> Disruption | None:
+def disruption(_host: Host, _dry_run: DryRun, *, planned: Plan) -> Disruption | None:
     """An API server restores the default roles when it starts. Without them, the guard cannot rely on any status."""
     return Disruption([model.API_SERVER], repair=True) if planned["restarts"] else None
 

@@ -7,10 +7,10 @@ from __future__ import annotations
 
 import json
 from dataclasses import asdict, dataclass, field
-from typing import Any
+from typing import TypedDict
 
 from ....module_utils._core import columns, prometheus
-from ....module_utils._core.finding import ERROR, WARNING, table
+from ....module_utils._core.finding import ERROR, WARNING, FindingData, table
 from ....module_utils._version.verdict import OK, UNKNOWN
 from . import runs
 from .model import Check, Row
@@ -20,6 +20,16 @@ FORMAT = 1
 # In order of severity. The index is the value in the metric.
 LEVELS = (OK, UNKNOWN, WARNING, ERROR)
 STATUS_WIDTH = max(map(len, LEVELS))
+
+
+class CheckData(TypedDict):
+    """status: one of LEVELS."""
+
+    name: str
+    title: str
+    status: str
+    summary: str
+    findings: list[FindingData]
 
 
 @dataclass(frozen=True)
@@ -63,7 +73,7 @@ class Document:
         }
 
 
-def as_dict(check: Check) -> dict[str, Any]:
+def as_dict(check: Check) -> CheckData:
     """One check as plain data."""
     return {
         "name": check.name,
