@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from functools import partial
 from pathlib import Path
-from typing import Any
+from typing import Any, TypedDict
 
 from ansible.errors import AnsibleFilterError
 
@@ -40,6 +40,14 @@ THREADS = 4
 COMPARED = 8
 # Earlier versions kept every download here.
 OLD_DOWNLOADS = "~/.cache/kubeops/snapshots"
+
+
+class Fetched(TypedDict, total=False):
+    """newer: the names of later snapshots on the targets."""
+
+    path: str
+    newer: list[str]
+    shown: list[str]
 
 
 @dataclass(frozen=True)
@@ -89,8 +97,8 @@ def choose(found: catalog.Catalog, wanted: Selector, now: datetime) -> Entry:
     return matching[-1]
 
 
-def fetch(host: Host) -> dict[str, Any]:
-    """Download the snapshot, unless it is a path. newer: the names of later snapshots on the targets."""
+def fetch(host: Host) -> Fetched:
+    """Download the snapshot, unless it is a path."""
     text = str(host.passed("etcd_fetch_snapshot"))
     wanted = selector(text)
     if wanted is None:
@@ -107,11 +115,11 @@ def fetch(host: Host) -> dict[str, Any]:
         raise KubeopsError(f"{directory} cannot be written", str(error), "set etcd_fetch_directory") from error
     remove_old_downloads(host, entry.cluster_name)
     using = f"Using {entry.path} from {source.label}." + (f" Its copy stays in {directory}." if kept else "")
-    compared = [] if wanted.name else [one for one in found.entries if wanted.matches(one)][-COMPARED:]
+    compared = [] if wanted.name else [other for other in found.entries if wanted.matches(other)][-COMPARED:]
     return {
         "path": str(directory / entry.path),
-        "newer": [one.path for one in found.entries if one.taken_at > entry.taken_at],
-        SHOWN: [using, *namesakes(_manifests(found, compared))],
+        "newer": [other.path for other in found.entries if other.taken_at > entry.taken_at],
+        "shown": [using, *namesakes(_manifests(found, compared))],
     }
 
 

@@ -6,7 +6,8 @@
 from __future__ import annotations
 
 import json
-from typing import Any
+from collections.abc import Mapping
+from typing import Any, TypedDict
 
 from ....module_utils._core.errors import Refusal
 from ....module_utils._core.paths import ETCD_DATA
@@ -21,6 +22,18 @@ from .etcd import connection, external, hosts, left_out, listed, members, own, o
 from .etcd_rescue_choice import etcd_rescue_choice
 from .etcd_rescue_quorum import etcd_rescue_quorum, unconfirmed
 from .etcd_restore import describe_external
+
+
+class Saved(TypedDict, total=False):
+    """Only msg if the backup has failed."""
+
+    snapshot: str
+    manifest: Mapping[str, Any]
+    voters: int
+    msg: str
+
+
+SavedByHost = Mapping[str, Saved]
 
 
 def refuse_member(host: Host, *, identity: Result) -> dict[str, Any]:
@@ -212,11 +225,11 @@ def refuse_elsewhere(host: Host, *, asked: PerHost, disks: PerHost) -> None:
         )
 
 
-def saved(_host: Host, *, backup: Result) -> dict[str, Any]:
+def saved(_host: Host, *, backup: Result) -> Saved:
     """What a responding member has saved, or msg with the reason why it has not. backup: empty for other hosts."""
     if not backup.get("snapshot"):
         return {"msg": backup["failed_with"]} if backup.get("failed_with") else {}
-    return {name: backup[name] for name in ("snapshot", "manifest", "voters")}
+    return {"snapshot": backup["snapshot"], "manifest": backup["manifest"], "voters": backup["voters"]}
 
 
 def salvageable(host: Host, asked: PerHost, disks: PerHost) -> list[str]:
@@ -226,7 +239,7 @@ def salvageable(host: Host, asked: PerHost, disks: PerHost) -> list[str]:
     return [name for name, one in found.items() if name not in without and one.get("has_data", True)]
 
 
-def refuse_unsaved(host: Host, *, asked: PerHost, disks: PerHost, running: PerHost) -> dict[str, Any]:
+def refuse_unsaved(host: Host, *, asked: PerHost, disks: PerHost, running: SavedByHost) -> dict[str, Any]:
     """Refuse to stop a responding member without a snapshot of it."""
     results = {name: running[name] for name in _quorum_state(host, asked, disks)["answering"]}
     unsaved = {
@@ -251,7 +264,7 @@ def salvage(host: Host, *, asked: PerHost, disks: PerHost) -> dict[str, Any] | N
     return {"name": own(host)["name"], "data_dir": data_dir(host, disks[host.name])}
 
 
-def _choice(host: Host, running: PerHost, salvaged: PerHost, disks: PerHost) -> dict[str, Any]:
+def _choice(host: Host, running: SavedByHost, salvaged: PerHost, disks: PerHost) -> dict[str, Any]:
     """The newest of the snapshots that the hosts saved."""
     kept = [name for name in hosts(host) if name not in ignored(host)]
     return etcd_rescue_choice(
@@ -259,7 +272,7 @@ def _choice(host: Host, running: PerHost, salvaged: PerHost, disks: PerHost) -> 
     )
 
 
-def choose(host: Host, *, running: PerHost, salvaged: PerHost, disks: PerHost) -> dict[str, Any]:
+def choose(host: Host, *, running: SavedByHost, salvaged: PerHost, disks: PerHost) -> dict[str, Any]:
     """The newest data; refuses to lose newer data that cannot be read. In check mode nothing was saved."""
     if host["ansible_check_mode"]:
         line = (
@@ -288,11 +301,11 @@ def choose(host: Host, *, running: PerHost, salvaged: PerHost, disks: PerHost) -
     return {"host": found["host"], "snapshot": found["snapshot"], "line": line, "from_disks": from_disks}
 
 
-def _revision(running: Result, salvaged: Result, stored: Result) -> int:
+def _revision(running: Saved, salvaged: Result, stored: Result) -> int:
     return int((running.get("manifest") or salvaged.get("manifest") or stored.get("data") or {}).get("revision", 0))
 
 
-def refuse_older(host: Host, *, asked: PerHost, disks: PerHost, running: PerHost, salvaged: PerHost) -> None:
+def refuse_older(host: Host, *, asked: PerHost, disks: PerHost, running: SavedByHost, salvaged: PerHost) -> None:
     """etcd may regain its quorum in the minutes between the snapshot and the stop."""
     state, found = _quorum_state(host, asked, disks), _choice(host, running, salvaged, disks)
     serving = state["quorum"] or _serving(host, asked)

@@ -22,7 +22,7 @@ from ..._run.step import SHOWN
 from . import decrypted
 from .etcd import bundle, connection, external, hosts, left_out, listed, members, own
 from .etcd_aftermath import version_warning
-from .etcd_fetch import Selector, selector
+from .etcd_fetch import Fetched, Selector, selector
 from .etcd_newer_snapshots import etcd_newer_snapshots
 
 # Holds the snapshot and its key during the restore.
@@ -223,11 +223,11 @@ def refuse_snapshot(
     identity: Result,
     controller: Sequence[Result],
     disks: PerHost,
-    fetched: Result | None = None,
+    fetched: Fetched | None = None,
 ) -> dict[str, Any]:
     """Refuse a snapshot that is from another cluster, is not the newest, or is of unknown origin.
 
-    fetched: the result of the role etcd_fetch. files, key: the files to copy to the members.
+    files, key: the files to copy to the members.
     """
     path, name = _path(host, fetched), host["kubeops_cluster_name"]
     origin, revision = verified["origin"], verified["verification"]["revision"]
@@ -250,15 +250,15 @@ def refuse_snapshot(
     ]
     # Whoever names a time does not want the snapshots after it.
     in_time = Selector(before=(selector(_source(host)) or Selector()).before)
-    newer = [one for one in newer if all(map(in_time.matches, snapshot_store.named([one["path"]])))]
+    newer = [other for other in newer if all(map(in_time.matches, snapshot_store.named([other["path"]])))]
     if not boolean(host.passed("etcd_restore_older")) and (newer or not origin["taken_at"]):
         raise Refusal(
             f"Refused by rule older_snapshot (variable etcd_restore_older): {path} is not the newest snapshot, or its "
             "age is unknown",
             f"it was taken at {taken_at} and has revision {revision}; newer snapshots on the members, the targets "
-            f"or the controller: {listed((one['path'] for one in newer), 'none known')} (revision "
-            f"{listed((str(one['manifest']['revision']) for one in newer), 'unknown')}). Future-dated snapshots are "
-            "compared by revision",
+            f"or the controller: {listed((other['path'] for other in newer), 'none known')} (revision "
+            f"{listed((str(other['manifest']['revision']) for other in newer), 'unknown')}). Future-dated snapshots "
+            "are compared by revision",
             "use the newest snapshot, with its manifest next to it, or run with -e etcd_restore_older=true",
             rule="older_snapshot",
         )
@@ -279,7 +279,7 @@ def _key_stays(verified: Result, path: str) -> bool:
     return decrypted.key_stays(path, verified.get("manifest"))
 
 
-def _path(host: Host, fetched: Result | None) -> str:
+def _path(host: Host, fetched: Fetched | None) -> str:
     return str(fetched["path"] if fetched else _source(host))
 
 
@@ -316,11 +316,11 @@ def restore(
     copied: Sequence[Result],
     disks: PerHost,
     stopped: PerHost,
-    fetched: Result | None = None,
+    fetched: Fetched | None = None,
 ) -> dict[str, Any] | None:
     """Return etcd_restore options; None in check mode if the member does not have the snapshot or binaries yet."""
     member = own(host)
-    if not member or (host["ansible_check_mode"] and any(one.get("changed") for one in copied)):
+    if not member or (host["ansible_check_mode"] and any(copy.get("changed") for copy in copied)):
         return None
     digest, revision = verified["verification"]["sha256"], above(host, disks, stopped, controller)
     path = _path(host, fetched)
@@ -328,7 +328,7 @@ def restore(
         "snapshot": f"{DIRECTORY}/{decrypted.name(path) if _key_stays(verified, path) else PurePosixPath(path).name}",
         "expect_sha256": digest,
         "name": member["name"],
-        "initial_cluster": {one["name"]: one["peer_url"] for one in members(host)},
+        "initial_cluster": {peer["name"]: peer["peer_url"] for peer in members(host)},
         # A new token for every restore gives a new cluster ID, so a member with older data cannot join.
         "cluster_token": f"{host['kubeops_cluster_name']}-{digest[:12]}-{revision}",
         "above_revision": revision,
