@@ -247,7 +247,11 @@ def _spec(api: ApiClient, namespace: str, owner: str) -> Spec:
     """Read the number of replicas and the selector of this controller; empty if they are unknown."""
     kind, __, name = owner.partition("/")
     found = api.get(object_path(f"{kind.lower()}s", name, namespace, "apps/v1")) if kind in SELECTING else None
-    return {key: value for key, value in (found or {}).get("spec", {}).items() if key in ("replicas", "selector")}
+    metadata, spec = ((found or {}).get(part, {}) for part in ("metadata", "spec"))
+    # During a rollout, a ReplicaSet has only a part of them: SetReplicasAnnotations in pkg/controller/deployment/util.
+    desired = str(metadata.get("annotations", {}).get("deployment.kubernetes.io/desired-replicas", ""))
+    replicas = int(desired) if desired.isdigit() else spec.get("replicas")
+    return {"replicas": replicas, "selector": spec.get("selector", {})}
 
 
 def _selector(spec: Spec) -> str:

@@ -114,16 +114,21 @@ class Sized(Simulated):
     """Its ReplicaSet can be read."""
 
     replicas: int = 1
+    of_deployment: str = ""
 
     def get(self, path: str) -> dict[str, Any]:
-        return {"spec": {"replicas": self.replicas}} if path.endswith("/replicasets/web") else super().get(path)
+        annotations = {"deployment.kubernetes.io/desired-replicas": self.of_deployment}
+        found = {"metadata": {"annotations": annotations}, "spec": {"replicas": self.replicas}}
+        return found if path.endswith("/replicasets/web") else super().get(path)
 
 
-@pytest.mark.parametrize(("replicas", "evicted_at"), [(1, 0.0), (2, 50.0)])
+@pytest.mark.parametrize(
+    ("replicas", "desired", "evicted_at"), [(1, "", 0.0), (1, "1", 0.0), (2, "", 50.0), (1, "2", 50.0)]
+)
 def test_a_pod_on_a_dead_node_does_not_delay_a_single_replica(
-    monkeypatch: pytest.MonkeyPatch, replicas: int, evicted_at: float
+    monkeypatch: pytest.MonkeyPatch, replicas: int, desired: str, evicted_at: float
 ) -> None:
-    seen = Sized(("w1",), "w2", replicas=replicas)
+    seen = Sized(("w1",), "w2", replicas=replicas, of_deployment=desired)
     seen.pods["web-old"] = {"node": "w3", "ready_at": 0.0, "gone_at": 1e9}
     simulate(monkeypatch, seen)
     api: Any = seen
