@@ -11,6 +11,7 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 from .._core import files
+from .._core.errors import KubeopsError
 from .._core.runner import Runner
 from .._version.version import sort_key
 
@@ -22,6 +23,8 @@ TIMEOUT_SECONDS = 120.0
 # https://github.com/liske/needrestart/blob/master/README.batch.md
 NEEDRESTART = ("needrestart", "-b", "-k", "-w", "-l", "-r", "l")
 NEEDRESTART_DROP_INS = "/etc/needrestart/conf.d"
+# dnf/cli/cli.py in dnf 4, and libdnf5-cli/argument_parser.cpp in dnf 5.
+NO_PLUGIN = re.compile("No such command|Unknown argument")
 SAYS = {
     "NEEDRESTART-KSTA: 2": "needrestart: a newer build of the kernel is installed",
     "NEEDRESTART-KSTA: 3": "needrestart: a newer kernel is installed",
@@ -69,7 +72,7 @@ def newer_kernel(running: str, installed: Mapping[str, float], started: float) -
 def _needrestart(runner: Runner) -> list[str]:
     if not runner.which(NEEDRESTART[0]) or Path(DPKG_STATUS).stat().st_mtime < started_at():
         return []
-    return parse_needrestart(runner.run(NEEDRESTART, check=False, timeout=TIMEOUT_SECONDS).stdout)
+    return parse_needrestart(runner.run(NEEDRESTART, timeout=TIMEOUT_SECONDS).stdout)
 
 
 def parse_needrestart(output: str) -> list[str]:
@@ -80,7 +83,14 @@ def parse_needrestart(output: str) -> list[str]:
 def _needs_restarting(runner: Runner) -> list[str]:
     """Ask dnf's needs-restarting plugin, which may not be installed."""
     result = runner.run(["dnf", "needs-restarting", "--reboothint"], check=False, timeout=TIMEOUT_SECONDS)
-    return parse_needs_restarting(result.stdout)
+    found = parse_needs_restarting(result.stdout)
+    if result.rc and not found and not NO_PLUGIN.search(result.stderr):
+        raise KubeopsError(
+            "it is unknown whether this node needs a reboot",
+            seen=f"dnf needs-restarting exited with {result.rc}: {result.stderr.strip()}",
+            fix="correct that error on the node, and run again",
+        )
+    return found
 
 
 def parse_needs_restarting(output: str) -> list[str]:

@@ -124,15 +124,16 @@ def _lasts(found: Sequence[str]) -> bool:
 
 
 def _objects(api: ApiClient, condition: Condition) -> list[dict[str, Any]]:
-    listing = api.get(condition.path)
-    if listing is None and not condition.optional:
+    pages = list(api.pages(condition.path))
+    if not pages and not condition.optional:
         raise Refusal(
             f"wait_for names {condition.resource} in {condition.api_version}, which the API server does not serve",
             f"GET {condition.path} returned HTTP 404",
             "use the NAME and APIVERSION that kubectl api-resources shows, or set optional: true",
             rule="wait.unknown_resource",
         )
-    return [item for item in api_object.items(listing) if condition.name in ("", item["metadata"]["name"])]
+    found = (item for page in pages for item in api_object.items(page))
+    return [item for item in found if condition.name in ("", item["metadata"]["name"])]
 
 
 def _unmet(

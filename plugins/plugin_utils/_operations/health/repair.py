@@ -120,7 +120,9 @@ def with_facts(host: Host, facts: NodeFacts) -> Host:
     Without an API server, only their files tell which defaults the cluster has, such as encryption at rest.
     """
     collected = Registered(host.hostvars, observed.EVIDENCE)
-    others = {name: (collected[name].get("evidence") or {}).get("facts") or {} for name in _witnesses(host)}
+    others: dict[str, NodeFacts] = {
+        name: (collected[name].get("evidence") or {}).get("facts") or {} for name in _witnesses(host)
+    }
     return replace(host, facts={**others, host.name: observed.stamped(facts)})
 
 

@@ -4,8 +4,12 @@
 from __future__ import annotations
 
 import time
+from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Runner
 from ansible_collections.kubeops.cluster.plugins.module_utils._host import reboot
 
 RUNNING, STARTED = "6.1.0-25-amd64", 1000.0
@@ -57,6 +61,19 @@ def test_needs_restarting() -> None:
     assert reboot.parse_needs_restarting(REQUIRED) == ["updated since the last boot: glibc, kernel"]
     assert reboot.parse_needs_restarting("Reboot should not be necessary.\n") == []
     assert reboot.parse_needs_restarting("") == [], "the plugin is not installed"
+
+
+def dnf(directory: Path, script: str) -> Runner:
+    (directory / "dnf").write_text(f"#!/bin/sh\n{script}; exit 1")
+    (directory / "dnf").chmod(0o755)
+    return Runner(SimpleNamespace(get_bin_path=lambda name, **__: str(directory / name)))
+
+
+def test_an_error_of_dnf_is_not_a_node_without_updates(tmp_path: Path) -> None:
+    with pytest.raises(KubeopsError, match="rpmdb open failed"):
+        reboot._needs_restarting(dnf(tmp_path, "echo Error: rpmdb open failed >&2"))
+    assert reboot._needs_restarting(dnf(tmp_path, "echo No such command: needs-restarting. >&2")) == []
+    assert reboot._needs_restarting(dnf(tmp_path, f"echo '{REQUIRED}'"))
 
 
 def test_this_machine_has_started() -> None:

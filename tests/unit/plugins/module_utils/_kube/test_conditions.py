@@ -16,7 +16,7 @@ ITEM = {"status": {"replicas": 0, "up": True, "conditions": [{"type": "a.b/Ready
 
 def serving(resource: str, **status: Any) -> Any:
     listing = {"items": [{"metadata": {"namespace": "ns", "name": "one"}, "status": status}]}
-    return SimpleNamespace(get=lambda path: listing if path.endswith(resource) else None)
+    return SimpleNamespace(pages=lambda path: [listing] if path.endswith(resource) else [])
 
 
 @pytest.mark.parametrize(
@@ -100,14 +100,14 @@ def test_cephs_health_checks_are_named(check: str, message: str, end: str) -> No
 def test_a_wait_for_ceph_ends_when_only_a_flag_remains(
     monkeypatch: pytest.MonkeyPatch, updates: list[tuple[str, list[str]]], ends_early: bool
 ) -> None:
-    def get(path: str) -> Any:
+    def pages(path: str) -> Any:
         at, checks = updates.pop(0)
         details = {name: {"message": "noout flag(s) set"} for name in checks}
         ceph = {"health": "HEALTH_WARN" if checks else "HEALTH_OK", "lastChecked": at, "details": details}
-        return serving("cephclusters", ceph=ceph).get(path)
+        return serving("cephclusters", ceph=ceph).pages(path)
 
     monkeypatch.setattr(conditions, "POLL_SECONDS", 0)
-    api: Any = SimpleNamespace(get=get)
+    api: Any = SimpleNamespace(pages=pages)
     found = conditions.wait(api, HEALTHY[1:], 600, fresh=True, unless=lambda: False)
     assert not updates and ["ceph osd unset noout" in text for text in found] == [True] * ends_early
     assert ("600 s" in conditions.waited(found, 600)) is not ends_early
