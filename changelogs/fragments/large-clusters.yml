@@ -13,4 +13,5 @@ bugfixes:
   - cluster_verify - an error on the list of pods made the check of their addresses pass.
   - check_cluster - one list that fails or is slow makes only its own rows unknown.
   - rotate_ca, restore_etcd - an error while reading the API server's service account keys made their check pass.
-  - patch_nodes - if dnf could not list the updates, the node counted as up to date.
+  - patch_nodes - if dnf could not list the updates, or the check for a reboot failed, the node counted as up to date.
+  - Drains - a pod that was still terminating on a dead node delayed each eviction of its single replacement.

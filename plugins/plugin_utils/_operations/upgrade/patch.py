@@ -5,8 +5,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from typing import Any
+from collections.abc import Iterator, Mapping
+from typing import Any, TypedDict
 
 from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import some
@@ -22,6 +22,13 @@ KINDS = (PACKAGES, RUNTIME, REBOOTS)
 # Typical seconds of each, with the drain.
 SECONDS = {PACKAGES: 90, RUNTIME: 60, REBOOTS: 120}
 SHOWN = 5
+
+
+class Needs(TypedDict):
+    """due: what the node gets, of KINDS. work: the same for people, with reasons."""
+
+    due: list[str]
+    work: list[dict[str, Any]]
 
 
 def chosen(host: Host) -> list[str]:
@@ -50,11 +57,8 @@ def facts(host: Host) -> dict[str, Any]:
     return {"packages": PACKAGES in chosen(host), **{name: options[name] for name in ("keep", "keep_minor", "proxies")}}
 
 
-def needs(host: Host, *, pending: Result, seen: Result) -> dict[str, Any]:
-    """due: what the node gets, of KINDS. work: the same for people, with reasons.
-
-    pending: the result of patch_facts. seen: that of upgrade_cluster_facts.
-    """
+def needs(host: Host, *, pending: Result, seen: Result) -> Needs:
+    """pending: the result of patch_facts. seen: that of upgrade_cluster_facts."""
     wanted = chosen(host)
     work = {kind: change for kind, change in _needs(host, pending, seen) if kind in wanted}
     changes = [{**change, "seconds": SECONDS[kind]} for kind, change in work.items()]
@@ -85,12 +89,12 @@ def runtimes(host: Host, seen: Result) -> set[str]:
     return {numbers[0] for numbers in found if numbers}
 
 
-def plan(host: Host, *, needed: PerHost) -> dict[str, Any]:
-    """What each host needs. needed: the results of needs."""
+def plan(host: Host, *, needed: Mapping[str, Needs]) -> dict[str, Any]:
+    """What each host needs."""
     return {"work": {name: list(needed[name]["work"]) for name in host["ansible_play_hosts"]}}
 
 
-def refuse_swap(host: Host, *, needed: PerHost, pending: PerHost) -> None:
+def refuse_swap(host: Host, *, needed: Mapping[str, Needs], pending: PerHost) -> None:
     """Raise Refusal if a kubelet would not start after a reboot. New packages can make a reboot necessary."""
     hosts = host["ansible_play_hosts"] if REBOOTS in chosen(host) else ()
     swap = {name: pending[name].get("swap") for name in hosts if {PACKAGES, REBOOTS} & set(needed[name]["due"])}

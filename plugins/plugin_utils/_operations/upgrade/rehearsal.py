@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, TypedDict
 
 from ....module_utils._core import paths
 from ....module_utils._core.errors import KubeopsError, Refusal
@@ -20,8 +20,18 @@ ROLE = "rehearse_upgrade"
 PATCHES = f"{paths.STATE}/rehearsal"
 
 
-def chosen(host: Host) -> dict[str, Any]:
-    """Select the control plane for the rehearsal, and the paths of its binaries and patches."""
+class Chosen(TypedDict):
+    """The control plane node of the rehearsal, and the paths of its binaries and patches."""
+
+    host: str
+    version: str
+    kubeadm: str
+    patches: str
+    directory: str
+
+
+def chosen(host: Host) -> Chosen:
+    """Raises Refusal without a package source."""
     if host["kubeops_package_source"] == "preinstalled":
         raise Refusal(
             "A rehearsal must install the new version's binaries, but no package source is configured",
@@ -49,7 +59,7 @@ def _patches(host: Host) -> list[dict[str, str]]:
     return patch_files_of(host, PATCHES)
 
 
-def result(host: Host, *, plan: Result, copies: PerHost) -> dict[str, Any]:
+def result(host: Host, *, plan: Chosen, copies: PerHost) -> dict[str, Any]:
     """Return the lines to print, and whether the upgrade would work; raises KubeopsError if it would not."""
     chosen_host = plan["host"]
     found = copies[chosen_host]

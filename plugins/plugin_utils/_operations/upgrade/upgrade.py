@@ -55,6 +55,12 @@ class Participants(TypedDict):
     stops: list[str]
 
 
+class Failure(TypedDict):
+    """cause: empty if nothing has failed."""
+
+    cause: str
+
+
 class Turn(TypedDict):
     """closed: why the rest waits for the next run, or empty. began: when the step's first worker began, or 0."""
 
@@ -357,7 +363,7 @@ def refuse_short(host: Host) -> None:
         )
 
 
-def last_failure(host: Host, *, task: str = "a task failed, see above") -> dict[str, str]:
+def last_failure(host: Host, *, task: str = "a task failed, see above") -> Failure:
     """The failure that triggered a rescue block. task: what to say if the failure has no message."""
     return {"cause": _cause(host, task)}
 

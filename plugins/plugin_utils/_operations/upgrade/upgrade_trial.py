@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, TypedDict
 
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._host.runtime.model import RUNTIMES
@@ -14,9 +14,8 @@ from ....module_utils._version.version import KubeVersion
 from ..._plan.decide import Change
 from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
-from ..._run.step import SHOWN
 from ..create.bundle_files import manifest
-from .upgrade import CONTROL_PLANE, OTHER_HOST, Participants, failed, hops
+from .upgrade import CONTROL_PLANE, OTHER_HOST, Failure, Participants, failed, hops
 
 ROLLBACK_SECONDS = 20
 NO_ROLLBACK = "To return to an older version, create the cluster with it, and restore a snapshot (docs/upgrades.md)"
@@ -25,8 +24,17 @@ NO_ROLLBACK = "To return to an older version, create the cluster with it, and re
 Observed = Mapping[str, Mapping[str, Any]]
 
 
-def failure(host: Host, *, run: Participants, budget: Result, failures: PerHost) -> dict[str, str]:
-    """cause: why the trial must be rolled back; empty if nothing has failed."""
+class Rollback(TypedDict):
+    """hosts: in order, those with a broken API server first. hop: for hooks. changes: for the plan."""
+
+    hosts: list[str]
+    hop: dict[str, str]
+    changes: list[dict[str, Any]]
+    shown: list[str]
+
+
+def failure(host: Host, *, run: Participants, budget: Result, failures: Mapping[str, Failure]) -> Failure:
+    """Why the trial must be rolled back."""
     noted = {name: failures[name] for name in host["ansible_play_hosts"]}
     causes = [f"{name}: {note['cause']}" for name, note in noted.items() if note and note["cause"] != OTHER_HOST]
     causes += [f"{name} has failed or is unreachable" for name in failed(host, run)]
@@ -34,7 +42,7 @@ def failure(host: Host, *, run: Participants, budget: Result, failures: PerHost)
     return {"cause": next(iter(causes), OTHER_HOST if any(noted.values()) else "")}
 
 
-def conclude(host: Host, *, trial: Result) -> dict[str, list[str]]:
+def conclude(host: Host, *, trial: Failure) -> dict[str, list[str]]:
     """Report the failure after the automatic rollback, or tell the user how to end the trial."""
     hop = hops(host)[0]
     if trial["cause"]:
@@ -47,7 +55,7 @@ def conclude(host: Host, *, trial: Result) -> dict[str, list[str]]:
         return {}
     behaviour = f", and emulates {KubeVersion.parse(hop['from']).line}" if hop["kind"] == "minor" else ""
     return {
-        SHOWN: [
+        "shown": [
             f"The control plane runs {hop['to']} as a trial{behaviour}. Kubelets, etcd and add-ons are unchanged.",
             f"  To commit:    upgrade_cluster -e kubeops_version={hop['to']}",
             "  To roll back: upgrade_cluster -e upgrade_cluster_mode=rollback",
@@ -68,18 +76,15 @@ def require_control_planes(host: Host) -> None:
         )
 
 
-def rollback(host: Host, *, versions: PerHost) -> dict[str, Any]:
+def rollback(host: Host, *, versions: PerHost) -> Rollback:
     """Plan the rollback from the manifests of all control planes."""
     require_control_planes(host)
     seen = {name: versions[name] for name in host.group(CONTROL_PLANE)}
     return plan_rollback(seen, str(host.get("kubeops_version") or ""))
 
 
-def plan_rollback(seen: Observed, wanted: str) -> dict[str, Any]:
-    """hosts: in order, those with a broken API server first. hop: for hooks. changes: for the plan (pure).
-
-    wanted: the inventory's version. Raises Refusal if the upgrade is committed, even partly.
-    """
+def plan_rollback(seen: Observed, wanted: str) -> Rollback:
+    """wanted: the inventory's version. Raises Refusal if the upgrade is committed, even partly (pure)."""
     parts = [(name, part, one) for name, node in seen.items() for part, one in node["components"].items()]
     trials = [(name, part, one) for name, part, one in parts if one["previous"]]
     if not trials:
@@ -102,10 +107,11 @@ def plan_rollback(seen: Observed, wanted: str) -> dict[str, Any]:
         "hosts": sorted(dict.fromkeys(name for name, __, __ in trials), key=lambda name: seen[name]["api_ready"]),
         "hop": {"kind": "rollback", "from": tried.lstrip("v"), "to": previous.lstrip("v")},
         "changes": [change.as_dict() for change in changes],
+        "shown": [],
     }
 
 
-def _nothing_to_roll_back(running: list[str], wanted: str) -> dict[str, Any]:
+def _nothing_to_roll_back(running: list[str], wanted: str) -> Rollback:
     found = f"the control plane runs {', '.join(running) or 'no static pods'}"
     if running and wanted and KubeVersion.parse(running[-1]) > KubeVersion.parse(wanted):
         raise Refusal(
@@ -114,10 +120,10 @@ def _nothing_to_roll_back(running: list[str], wanted: str) -> dict[str, Any]:
             f"set kubeops_version: {running[-1].lstrip('v')}. {NO_ROLLBACK}",
             rule="rollback.committed",
         )
-    return {"hosts": [], "hop": {}, "changes": [], SHOWN: [f"Nothing to roll back: no trial is in progress; {found}."]}
+    return {"hosts": [], "hop": {}, "changes": [], "shown": [f"Nothing to roll back: no trial is in progress; {found}."]}
 
 
-def rollback_images(host: Host, *, planned: Result) -> dict[str, Any] | None:
+def rollback_images(host: Host, *, planned: Rollback) -> dict[str, Any] | None:
     """The previous version, if the bundle has its images."""
     version = planned["hop"]["to"]
     files = manifest(host["kubeops_bundle"]).get("files", ())
