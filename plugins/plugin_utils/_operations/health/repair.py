@@ -120,9 +120,8 @@ def with_facts(host: Host, facts: NodeFacts) -> Host:
     Without an API server, only their files tell which defaults the cluster has, such as encryption at rest.
     """
     collected = Registered(host.hostvars, observed.EVIDENCE)
-    others: dict[str, NodeFacts] = {
-        name: (collected[name].get("evidence") or {}).get("facts") or {} for name in _witnesses(host)
-    }
+    seen = {name: (collected[name].get("evidence") or {}).get("facts") for name in _witnesses(host)}
+    others: dict[str, NodeFacts] = {name: found for name, found in seen.items() if found}
     return replace(host, facts={**others, host.name: observed.stamped(facts)})
 
 

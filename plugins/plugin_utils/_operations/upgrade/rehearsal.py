@@ -11,7 +11,7 @@ from ....module_utils._core import paths
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.finding import ERROR, Finding, table
 from ..._run.host import Host
-from ..._run.inputs import PerHost, Result
+from ..._run.inputs import PerHost
 from ..create.control_plane import patches as patch_files_of
 from ..create.control_plane import patches_directory
 

@@ -120,7 +120,12 @@ def _nothing_to_roll_back(running: list[str], wanted: str) -> Rollback:
             f"set kubeops_version: {running[-1].lstrip('v')}. {NO_ROLLBACK}",
             rule="rollback.committed",
         )
-    return {"hosts": [], "hop": {}, "changes": [], "shown": [f"Nothing to roll back: no trial is in progress; {found}."]}
+    return {
+        "hosts": [],
+        "hop": {},
+        "changes": [],
+        "shown": [f"Nothing to roll back: no trial is in progress; {found}."],
+    }
 
 
 def rollback_images(host: Host, *, planned: Rollback) -> dict[str, Any] | None:
