@@ -18,6 +18,6 @@ bugfixes:
     numbers.
   - diagnose_cluster - an ``Undo`` command no longer empties a file whose copy is missing.
   - diagnose_cluster - finds workloads that have lacked pods for minutes, a load balancer that cuts watches, a CoreDNS that
-    answers NXDOMAIN for the cluster's names, and a FlowSchema that starves a controller.
+    answers NXDOMAIN for the cluster's names or serves only its own nodes, and a FlowSchema that starves a controller.
   - repair_cluster - a flag that ends each leading controller manager is removed from all of them in one run, and the diagnosis
     no longer waits a minute for test pods that nothing creates or schedules.

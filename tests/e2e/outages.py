@@ -290,6 +290,12 @@ def dns_scaled_to_zero(cluster: Cluster) -> Iterator[float]:
     yield 3
 
 
+@outage("objects.changed", names="internalTrafficPolicy Local")
+def dns_only_on_its_own_nodes(cluster: Cluster) -> Iterator[float]:
+    cluster.kubectl("cp1", f"""{SYSTEM} patch service kube-dns -p '{{"spec": {{"internalTrafficPolicy": "Local"}}}}'""")
+    yield 5
+
+
 @outage("kubelet.node_deleted", names="no Node w1")
 def deleted_nodes(cluster: Cluster) -> Iterator[float]:
     cluster.kubectl("cp1", "delete node w1 cp3")

@@ -34,18 +34,27 @@ def collect(api: ApiClient) -> list[Lacking]:
     return [own[turn] for turn in range(MAX_NAMED) for own in found.values() if turn < len(own)][:MAX_NAMED]
 
 
+def why_not_scheduled(pod: Item) -> str:
+    """Empty unless it has had no node for minutes. A default scheduler that does nothing is a finding of its own."""
+    metadata, scheduler = pod["metadata"], pod["spec"].get("schedulerName")
+    if pod["spec"].get("nodeName") or pod["status"].get("phase") != "Pending" or "deletionTimestamp" in metadata:
+        return ""
+    state: Item = next((found for found in pod["status"].get("conditions", ()) if found["type"] == "PodScheduled"), {})
+    if age(state.get("lastTransitionTime") or metadata["creationTimestamp"]) <= LASTING_SECONDS:
+        return ""
+    if state:
+        return str(state.get("message") or state.get("reason", "no reason"))
+    return "" if scheduler == "default-scheduler" else f"no scheduler named {scheduler} has looked at it"
+
+
 def _not_scheduled(api: ApiClient) -> Iterator[Lacking]:
     waiting: dict[tuple[str, str], list[tuple[Item, str]]] = {}
     for pod in sample.pods(api):
-        metadata = pod["metadata"]
-        for state in pod["status"].get("conditions", ()):
-            refused = (state["type"], state.get("reason")) == ("PodScheduled", "Unschedulable")
-            if refused and age(state.get("lastTransitionTime")) > LASTING_SECONDS:
-                owner = next((one["kind"] for one in metadata.get("ownerReferences", ())), "pod")
-                name = metadata.get("generateName", "").rstrip("-") or metadata["name"]
-                waiting.setdefault((metadata["namespace"], f"{owner} {name}"), []).append(
-                    (pod, state.get("message", ""))
-                )
+        if reason := why_not_scheduled(pod):
+            metadata = pod["metadata"]
+            owner = next((reference["kind"] for reference in metadata.get("ownerReferences", ())), "pod")
+            name = metadata.get("generateName", "").rstrip("-") or metadata["name"]
+            waiting.setdefault((metadata["namespace"], f"{owner} {name}"), []).append((pod, reason))
     for (namespace, workload), own in waiting.items():
         first, reason = own[0]
         yield Lacking(

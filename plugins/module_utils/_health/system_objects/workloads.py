@@ -16,6 +16,7 @@ from copy import deepcopy
 from dataclasses import dataclass
 from typing import Any
 
+from ..._core.finding import some
 from ..._kube import api_object
 from ..._kubeadm.addons import COREDNS, NAMESPACE
 from .model import CONTROL_PLANE, Fault, Item, Key
@@ -121,7 +122,7 @@ def selects(selector: Item, item: Item) -> bool:
 
 
 def dns_service(live: Item, wanted: Item, deployment: Item, pods: Sequence[Item], corefile: str) -> Iterator[Fault]:
-    """The Service selects no pods, or does not lead from port 53 to a port of CoreDNS. pods: those of its namespace."""
+    """The Service does not lead from port 53 of every node to a port of CoreDNS. pods: those of its namespace."""
     spec, template, wrong = live["spec"], deployment["spec"]["template"], {}
     if not (spec.get("selector") and any(selects(spec["selector"], one) for one in (template, *pods))):
         wrong["selector"] = "a selector that matches no pod" if spec.get("selector") else "no selector"
@@ -130,8 +131,13 @@ def dns_service(live: Item, wanted: Item, deployment: Item, pods: Sequence[Item]
     served |= {53, *map(int, re.findall(r":(\d+)\s*\{", corefile))}
     if not any((p["port"], p["protocol"]) == (53, "UDP") and p["targetPort"] in served for p in spec.get("ports", ())):
         wrong["ports"] = "no UDP port 53 that leads to CoreDNS"
+    if spec.get("internalTrafficPolicy") == "Local":
+        serving = {pod["spec"].get("nodeName") for pod in pods if selects(spec.get("selector") or {}, pod)}
+        if others := sorted({pod["spec"].get("nodeName") for pod in pods} - serving - {None}):
+            wrong["internalTrafficPolicy"] = f"internalTrafficPolicy Local, but no pod on {some(others)}"
     if wrong:
-        repaired = {**live, "spec": {**spec, **{name: wanted["spec"][name] for name in wrong}}}
+        right = {"internalTrafficPolicy": "Cluster", **wanted["spec"]}
+        repaired = {**live, "spec": {**spec, **{name: right[name] for name in wrong}}}
         difference = f"has {' and '.join(wrong.values())}"
         yield Fault(Key.of(wanted), COREDNS, difference, "DNS queries do not reach CoreDNS", live, repaired)
 

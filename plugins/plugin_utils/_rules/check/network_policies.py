@@ -50,7 +50,9 @@ def _ignored(found: Enforcement, seen: Seen) -> Iterator[Finding]:
 def _gaps(found: Enforcement, seen: Seen) -> Iterator[Finding]:
     hosts = {node: host for host, node in seen.names.items()}
     for node, reason in found["down"].items():
-        effect = "new pods may have no network" if found["namespaces"] else "a new policy would have no effect"
+        effect = "a new policy would have no effect"
+        if found["namespaces"]:
+            effect = "policies may have no effect, and new pods no network"
         message = f"the NetworkPolicy controller is not running, so {effect}: {reason}"
         fix = (
             f"see why with kubectl -n {NAMESPACE} describe pods -l {LABEL}={NAME}. If its DaemonSet was changed or "

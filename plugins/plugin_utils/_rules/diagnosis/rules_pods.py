@@ -227,9 +227,11 @@ def proxy_replacement(seen: Evidence) -> str:
 def service_proxy(seen: Evidence) -> Iterator[Cause]:
     """Service addresses do not work: kube-proxy or its replacement is missing or failing."""
     replacement, no_pod_paths = proxy_replacement(seen), _failed_pod_paths(seen)
+    faults = (seen.cluster.get("job") or {}).get("objects") or ()
+    leads_to_dns = all((fault["kind"], fault["area"]) != ("Service", "coredns") for fault in faults)
     for node, found in seen.registered():
         # A Service without ready pods refuses connections by design.
-        kinds = SERVICE_PATHS if seen.path_works(node.host, "dns_pod") else SERVICE_PATHS[1:]
+        kinds = SERVICE_PATHS if leads_to_dns and seen.path_works(node.host, "dns_pod") else SERVICE_PATHS[1:]
         failed = [path for path in seen.paths.get(node.host, ()) if path["kind"] in kinds and is_unanswered(path)]
         probes = [quote_path(node.host, path) for path in failed[:2]]
         proxies = seen.pods_on(node, PROXY)

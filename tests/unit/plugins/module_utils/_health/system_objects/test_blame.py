@@ -43,3 +43,16 @@ def test_only_a_field_that_explains_the_failure_is_restored(reason: str, log: st
 def test_a_corefile_is_blamed_only_for_errors_in_it(log: str, blamed: bool) -> None:
     live, wanted = ({"data": {"Corefile": f". {{\n kubernetes\n {more}\n}}"}} for more in ("own", ""))
     assert bool(list(config_maps.faults(COREFILE, live, wanted, log))) == blamed
+
+
+@pytest.mark.parametrize(("second", "blamed"), [("kube-dns", False), ("kube-proxy", True)])
+def test_a_local_traffic_policy_is_blamed_only_if_a_node_has_no_dns_pod(second: str, blamed: bool) -> None:
+    spec = {"selector": {"app": "kube-dns"}, "ports": [{"port": 53, "protocol": "UDP", "targetPort": 53}]}
+    wanted = {"kind": "Service", "metadata": {"name": "kube-dns"}, "spec": spec}
+    live = {**wanted, "spec": {**spec, "internalTrafficPolicy": "Local"}}
+    apps = {"w1": "kube-dns", "w2": second}
+    pods = [{"metadata": {"labels": {"app": app}}, "spec": {"nodeName": node}} for node, app in apps.items()]
+    coredns = deployment()
+    coredns["spec"]["template"]["metadata"] = {"labels": {}}
+    found = workloads.dns_service(live, wanted, coredns, pods, "")
+    assert [fault.repaired["spec"]["internalTrafficPolicy"] for fault in found] == ["Cluster"] * blamed
