@@ -140,7 +140,7 @@ ANY_HOST: Mapping[str, tuple[str, ...]] = {
         "addons.coredns",
         "job.token",
     ),
-    "test.service": (*_API, *_IDLE, "job.flow_control", "addons.kube-proxy"),
+    "test.service": (*_API, *_IDLE, "job.flow_control", *_ADDONS),
     "dns.failing": (*_API, *_ADDONS, "job.token"),
     "dns.missing": (*_WRITES, "addons.coredns", "kubelet.controller_manager"),
     "unhealthy.node": _API,
