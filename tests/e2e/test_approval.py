@@ -96,3 +96,16 @@ def test_a_change_of_the_backup_timer(guarded: Cluster, tmp_path: Path) -> None:
         assert guarded.sh("cp1", f"cat {unit.SETTINGS}; {enabled}", check=False) != before
         again = guarded.run(playbook="backup_etcd", extra=wanted)
         assert again.rc == 0, again.tail()
+
+
+@pytest.mark.parametrize(
+    ("playbook", "wanted"),
+    [
+        ("issue_kubeconfig", {"issue_kubeconfig_user": "jane"}),
+        ("rotate_ca", {"rotate_ca_made_before": "2100-01-01", "kubeops_confirm": "kubernetes"}),
+    ],
+)
+def test_access_needs_a_signature(guarded: Cluster, playbook: str, wanted: dict[str, object]) -> None:
+    run = guarded.run(playbook=playbook, extra=wanted)
+    assert_refused(run, "approval.missing")
+    assert run.changed_hosts == {}

@@ -126,6 +126,25 @@ def test_a_timer_expires_the_copies_of_a_node_that_no_longer_uploads(cluster: Cl
 
 
 @FULL_ONLY
+def test_backups_outlive_a_node_and_follow_its_successor(cluster: Cluster) -> None:
+    """cp3 has the only backup when it is removed. When it joins again, it lacks the key for the target."""
+    timer = {"etcd_backup_timer": "present", "etcd_backup_timer_delay": "30d", "etcd_backup_targets": [vault(cluster)]}
+    run = cluster.run(playbook="backup_etcd", extra=timer)
+    assert run.rc == 0, run.tail()
+    cluster.sh("cp3", f"systemctl start kubeops-etcd-backup && rm {KEY}")
+    cluster.sh("w1", "rm -rf ~vault/etcd")
+    for node in ("cp1", "cp2"):
+        cluster.sh(node, f"rm -rf {HERE}")
+    run = cluster.run(playbook="remove_node", extra={"node": "cp3", "kubeops_confirm": "kubernetes"})
+    assert run.rc == 0, run.tail()
+    assert any(cluster.sh(node, f"ls {HERE}/*.json", check=False) for node in ("cp1", "cp2"))
+    run = cluster.run(playbook="add_nodes")
+    assert run.rc == 0, run.tail()
+    cluster.sh("cp3", "systemctl start kubeops-etcd-backup && systemctl is-active kubeops-renew-certificates.timer")
+    assert ".db.age" in cluster.sh("w1", "ls ~vault/etcd/lab/cp3")
+
+
+@FULL_ONLY
 @pytest.mark.parametrize("after", [2.0, 4.0, 5.0])
 def test_a_controller_killed_in_a_backup_leaves_nothing_by_half(cluster: Cluster, tmp_path: Path, after: float) -> None:
     asked = {
