@@ -131,7 +131,7 @@ def test_backups_outlive_a_node_and_follow_its_successor(cluster: Cluster) -> No
     timer = {"etcd_backup_timer": "present", "etcd_backup_timer_delay": "30d", "etcd_backup_targets": [vault(cluster)]}
     run = cluster.run(playbook="backup_etcd", extra=timer)
     assert run.rc == 0, run.tail()
-    cluster.sh("cp3", f"systemctl start kubeops-etcd-backup && rm {KEY}")
+    cluster.sh("cp3", f"systemctl start kubeops-etcd-backup && rm {KEY} {KEY}.pub")
     cluster.sh("w1", "rm -rf ~vault/etcd")
     for node in ("cp1", "cp2"):
         cluster.sh(node, f"rm -rf {HERE}")
