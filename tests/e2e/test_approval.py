@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
@@ -98,14 +99,9 @@ def test_a_change_of_the_backup_timer(guarded: Cluster, tmp_path: Path) -> None:
         assert again.rc == 0, again.tail()
 
 
-@pytest.mark.parametrize(
-    ("playbook", "wanted"),
-    [
-        ("issue_kubeconfig", {"issue_kubeconfig_user": "jane"}),
-        ("rotate_ca", {"rotate_ca_made_before": "2100-01-01", "kubeops_confirm": "kubernetes"}),
-    ],
-)
-def test_access_needs_a_signature(guarded: Cluster, playbook: str, wanted: dict[str, object]) -> None:
-    run = guarded.run(playbook=playbook, extra=wanted)
-    assert_refused(run, "approval.missing")
-    assert run.changed_hosts == {}
+def test_access_and_a_rotation_need_a_signature(guarded: Cluster) -> None:
+    rotation = {"rotate_ca_made_before": f"{datetime.now(UTC):%FT%TZ}", "kubeops_confirm": "kubernetes"}
+    for playbook, wanted in {"issue_kubeconfig": {"issue_kubeconfig_user": "jane"}, "rotate_ca": rotation}.items():
+        run = guarded.run(playbook=playbook, extra=wanted)
+        assert_refused(run, "approval.missing")
+        assert run.changed_hosts == {}
