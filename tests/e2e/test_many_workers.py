@@ -7,7 +7,7 @@ import json
 import re
 import time
 from collections.abc import Callable, Iterator
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta, timezone
 
 import pytest
 
@@ -53,7 +53,7 @@ def has_been_down(cluster: Cluster) -> bool:
     conditions = json.loads(cluster.kubectl("cp1", f"get node {DEAD} -o json"))["status"]["conditions"]
     ready = next(condition for condition in conditions if condition["type"] == "Ready")
     since = datetime.fromisoformat(ready["lastTransitionTime"])
-    return ready["status"] != "True" and datetime.now(UTC) - since > COUNTS_AS_DOWN
+    return ready["status"] != "True" and datetime.now(timezone.utc) - since > COUNTS_AS_DOWN
 
 
 def test_the_upgrade_goes_in_batches_and_without_the_dead_worker(cluster: Cluster, version: str) -> None:
