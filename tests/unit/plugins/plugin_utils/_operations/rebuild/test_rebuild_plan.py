@@ -188,7 +188,7 @@ def test_settings_that_changed_after_the_backup(given: dict[str, Any], traits: d
 
 
 def test_a_machine_without_the_inherited_proxy_is_named() -> None:
-    __, warning = decide({"cp1": {"proxy_variables": ["https_proxy"]}})[plan.SHOWN]
+    __, warning = decide({"cp1": {"proxy_variables": ["https_proxy"]}})["shown"]
     assert "had https_proxy, which /etc/environment on cp2 lacks" in warning
 
 
