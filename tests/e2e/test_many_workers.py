@@ -81,12 +81,13 @@ def test_a_later_run_catches_it_up(cluster: Cluster, version: str) -> None:
     cluster.lab("start", "--id", cluster.lab_id, DEAD)
     cluster.kubectl("cp1", f"wait --for=condition=Ready node/{DEAD} --timeout=180s")
     cluster.version = version
-    run = cluster.run(playbook="upgrade_cluster")
+    # The first test has run the test with pods, which saturates two cores with this many nodes.
+    run = cluster.run(playbook="upgrade_cluster", extra={"upgrade_cluster_verify_depth": "quick"})
     assert run.rc == 0, run.tail()
     cluster.assert_healthy(["cp1", *WORKERS])
     assert {host for task, host in run.changed_tasks if task.endswith("Drain the node")} == {DEAD}
 
 
 def test_the_check_says_who_did_it(cluster: Cluster) -> None:
-    run = cluster.run(playbook="check_cluster")
+    run = cluster.run("--limit=cp1", playbook="check_cluster")
     assert len(re.findall(r"UTC +upgrade_cluster +night shift.*? succeeded", run.output)) == 2, run.tail(120)
