@@ -92,7 +92,8 @@ def test_a_change_of_the_backup_timer(guarded: Cluster, tmp_path: Path) -> None:
         refused = guarded.run(playbook="backup_etcd", extra=wanted)
         assert_refused(refused, "run create_cluster with these variables and a signed plan")
         assert guarded.sh("cp1", f"cat {unit.SETTINGS}; {enabled}") == before
-        run = guarded.run(extra=signed(guarded, "create_cluster", tmp_path / "plan.json", wanted))
+        plan = tmp_path / f"{wanted['etcd_backup_timer']}.json"
+        run = guarded.run(extra=signed(guarded, "create_cluster", plan, wanted))
         assert run.rc == 0, run.tail()
         assert guarded.sh("cp1", f"cat {unit.SETTINGS}; {enabled}", check=False) != before
         again = guarded.run(playbook="backup_etcd", extra=wanted)

@@ -53,10 +53,12 @@ def lines(runs: Runs) -> Iterator[str]:
 def cells(record: RunRecord) -> tuple[str, ...]:
     """One for each of HEADINGS."""
     nodes = record.nodes[:NODES_SHOWN]
+    # A run that has ended has no time left.
+    progress = record.progress if record.result == run_record.RUNNING else record.progress.partition(", ")[0]
     return (
         f"{record.started[:16].replace('T', ' ')} UTC",
         record.playbook,
         f"{record.user}, approved by {record.approved_by}" if record.approved_by else record.user,
-        f"{record.result} ({record.progress})" if record.progress else record.result,
+        f"{record.result} ({progress})" if progress else record.result,
         ", ".join(nodes) + (f" and {record.node_count - len(nodes)} more" if record.node_count > len(nodes) else ""),
     )
