@@ -50,6 +50,12 @@ options:
     type: str
     choices: [nothing, readiness, node, member]
     default: nothing
+  programs:
+    description:
+      - Versions of C(kubelet) and C(kubeadm) on the node. O(state=present) refuses a newer minor than the API server's,
+        by U(https://kubernetes.io/releases/version-skew-policy/).
+    type: dict
+    default: {}
   encryption_file:
     description: C(EncryptionConfiguration) to hand to a joining control plane. Empty means none.
     type: path
@@ -137,6 +143,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import clock, files, session_proxy
 from ..module_utils._core.module_call import run_module
+from ..module_utils._core.plan import refuse
 from ..module_utils._core.runner import Runner
 from ..module_utils._kube import api
 from ..module_utils._kubeadm import argspec, revocation
@@ -155,6 +162,7 @@ def main() -> None:
             "minutes": {"type": "int", "default": 15},
             "node": {"type": "dict", "required": True, "options": argspec.NODE},
             "forget": {"type": "str", "choices": ["nothing", "readiness", "node", "member"], "default": "nothing"},
+            "programs": {"type": "dict", "default": {}},
             "encryption_file": {"type": "path", "default": ""},
             "after": {"type": "list", "elements": "dict", "default": []},
             "certificates_owner": {"type": "str", "default": ""},
@@ -186,11 +194,13 @@ def _grant(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
         credentials,
         encryption,
         own_etcd,
+        plan,
         stored_configuration,
     )
 
     params, node = module.params, argspec.node(module.params["node"])
-    control_plane = bool(params["certificate_key"])
+    control_plane, version = bool(params["certificate_key"]), credentials.version(client)
+    refuse(plan.refuse_newer(params["programs"], version))
     if control_plane:
         encryption.require_inherited(own_etcd.api_server(), stored_configuration.read(client))
     etcd = own_etcd.local_etcd()
@@ -206,7 +216,7 @@ def _grant(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
         members = own_etcd.members_without(members, node.name, node.address)
     if etcd and control_plane:
         own_etcd.require_room(members, node.name, node.address)
-    asked = {"known": known, "server_version": credentials.version(client)}
+    asked = {"known": known, "server_version": version}
     if module.check_mode:
         return {"changed": False, **asked}
     owner = credentials.upload_certificates(Runner(module), client, params["certificate_key"]) if control_plane else ""
