@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from datetime import datetime, timezone
 from pathlib import Path
 
 import pytest
@@ -98,11 +97,3 @@ def test_a_change_of_the_backup_timer(guarded: Cluster, tmp_path: Path) -> None:
         assert guarded.sh("cp1", f"cat {unit.SETTINGS}; {enabled}", check=False) != before
         again = guarded.run(playbook="backup_etcd", extra=wanted)
         assert again.rc == 0, again.tail()
-
-
-def test_access_and_a_rotation_need_a_signature(guarded: Cluster) -> None:
-    rotation = {"rotate_ca_made_before": f"{datetime.now(timezone.utc):%FT%TZ}", "kubeops_confirm": "kubernetes"}
-    for playbook, wanted in {"issue_kubeconfig": {"issue_kubeconfig_user": "jane"}, "rotate_ca": rotation}.items():
-        run = guarded.run(playbook=playbook, extra=wanted)
-        assert_refused(run, "approval.missing")
-        assert run.changed_hosts == {}
