@@ -85,7 +85,7 @@ def test_a_later_run_catches_it_up(cluster: Cluster, version: str) -> None:
     run = cluster.run(playbook="upgrade_cluster", extra={"upgrade_cluster_verify_depth": "quick"})
     assert run.rc == 0, run.tail()
     cluster.assert_healthy(["cp1", *WORKERS])
-    assert {host for task, host in run.changed_tasks if task.endswith("Drain the node")} == {DEAD}
+    assert set(run.changed_hosts) - {"cp1"} == {DEAD}
 
 
 def test_the_check_says_who_did_it(cluster: Cluster) -> None:

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Download to Linux nodes
-  when: not __upgrade_cluster_windows
+  when: not __upgrade_cluster_windows and not __upgrade_cluster_finished_worker | bool
   block:
     - name: Write kubeadm patches
       kubeops.cluster.managed_files:
