@@ -25,7 +25,12 @@ CLUSTER = {
     "kubeops_cluster_name": "production",
 }
 ANSWERS = {
-    "kubeadm_token": {"known": {}, "endpoint": "10.9.0.1:8443", "ca_cert_hashes": [f"sha256:{'a' * 64}"]},
+    "kubeadm_token": {
+        "known": {},
+        "server_version": "v1.36.3",
+        "endpoint": "10.9.0.1:8443",
+        "ca_cert_hashes": [f"sha256:{'a' * 64}"],
+    },
     "cluster_identity": {"name": "production", "text": "the cluster production", "nodes": ["cp1", "win1"]},
 }
 # Often set for all hosts. Windows has no sudo.

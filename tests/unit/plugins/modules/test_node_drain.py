@@ -45,7 +45,7 @@ def test_what_refuses(monkeypatch: pytest.MonkeyPatch, state: str, found: predic
 
 def test_settled_fails_for_degraded_storage_and_only_warns_in_check_mode() -> None:
     volumes = {"items": [{"metadata": {"name": "data"}, "status": {"robustness": "degraded"}}]}
-    client: Any = SimpleNamespace(get=lambda path: volumes if "longhorn" in path else None, each=lambda _path: [])
+    client: Any = SimpleNamespace(pages=lambda path: [volumes] if "longhorn" in path else [], each=lambda _path: [])
     module: Any = SimpleNamespace(check_mode=True, params={"wait_for": None, "wait_timeout": 0})
     assert "degraded" in node_drain._settled(module, client)["warnings"][0]
     module.check_mode = False
