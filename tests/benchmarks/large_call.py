@@ -103,7 +103,7 @@ def main(root: Path, subject: str) -> None:
             PARTS[subject](client)
         print("{}")
     elif subject == "diagnosis":  # the part of node_evidence that reads the API
-        print(json.dumps(load("module_utils._health.diagnosis.cluster").collect()))
+        print(json.dumps(load("module_utils._health.diagnosis.api_server").collect()))
     else:
         load(f"modules.{subject}").main()
 
