@@ -10,6 +10,7 @@ breaking_changes:
   - The default of ``etcd_version`` is 3.6.18, and the next ``create_cluster`` upgrades an external etcd to it. To
     keep the old one, set ``etcd_version`` to 3.6.8.
 minor_changes:
+  - check_fleet - recognizes k0s, and gives its commands.
   - The collection knows the dates, images and feature gates of Kubernetes 1.38. Preflight warns that it is untested.
   - "``build_bundle`` takes containerd 2.3.9 and runc 1.5.4."
 security_fixes:

@@ -87,6 +87,12 @@ KNOWN = (
         "restart k3s on each server, which renews certificates that expire soon",
         "copy /etc/rancher/k3s/k3s.yaml again, or download a new kubeconfig from Rancher", version=r"[+-]k3s",
     ),
+    # k0sproject/k0s: embedded-bins/kubernetes/Dockerfile, static/_crds, pkg/certificate and docs/releases.md.
+    Distribution(
+        "k0s", "install a newer k0s with k0sctl or Autopilot, first on the controllers",
+        "restart k0s on each controller, which renews its certificates",
+        "run k0s kubeconfig admin on a controller", version=r"\+k0s", group=(".k0sproject.io",), upstream=True,
+    ),
     # https://ranchermanager.docs.rancher.com/reference-guides/cluster-configuration/downstream-cluster-configuration/node-template-configuration
     Distribution(
         "RKE", "move the workloads to RKE2 or another distribution", "run rke cert rotate",

@@ -85,6 +85,8 @@ DISTRIBUTIONS = [
     ("OpenShift", cluster("v1.33.5+4f0dd4d", "node.openshift.io/os_id")),
     ("RKE2", cluster("v1.33.5+rke2r1")),
     ("k3s", cluster("v1.33.5+k3s1")),
+    ("k0s", cluster("v1.33.5+k0s")),
+    ("k0s", cluster("v1.34.3", nodes=[], apis={"names": ["v1beta2.autopilot.k0sproject.io"], "aggregated": []})),
     ("RKE", cluster("v1.33.5", "rke.cattle.io/internal-ip")),
     ("kops", cluster("v1.33.5", "kops.k8s.io/instancegroup")),
     ("minikube", cluster("v1.33.5", KUBEADM, "minikube.k8s.io/version")),
