@@ -86,14 +86,14 @@ DISTRIBUTIONS = [
     ("RKE2", cluster("v1.33.5+rke2r1")),
     ("k3s", cluster("v1.33.5+k3s1")),
     ("k0s", cluster("v1.33.5+k0s")),
-    ("k0s", cluster("v1.34.3", nodes=[], apis={"names": ["v1beta2.autopilot.k0sproject.io"], "aggregated": []})),
+    ("k0s", cluster("v1.33.5", nodes=[], apis={"names": ["v1beta2.autopilot.k0sproject.io"], "aggregated": []})),
     ("RKE", cluster("v1.33.5", "rke.cattle.io/internal-ip")),
     ("kops", cluster("v1.33.5", "kops.k8s.io/instancegroup")),
     ("minikube", cluster("v1.33.5", KUBEADM, "minikube.k8s.io/version")),
     ("kind", cluster("v1.33.5", KUBEADM, "kind://docker/kind/kind-control-plane")),
     ("Cluster API", cluster("v1.33.5", KUBEADM, "cluster.x-k8s.io/machine")),
     ("KubeSphere", cluster("v1.33.5", KUBEADM, apis={"names": ["v1beta1.tenant.kubesphere.io"], "aggregated": []})),
-    ("other", cluster("v1.33.5+k0s")),
+    ("other", cluster("v1.33.5+vmware.1")),
     ("unknown", cluster("v1.33.5")),
     ("kubeadm", cluster("v1.33.5", KUBEADM)),
 ]
@@ -103,7 +103,7 @@ DISTRIBUTIONS = [
 def test_a_distribution_gets_its_own_dates_and_advice(name: str, seen: Seen) -> None:
     found = result(seen)
     assert (found["distribution"], found["version"], found["checks"]["skew"]["status"]) == (name, "1.33.5", "ok")
-    upstream = name in ("kops", "minikube", "kind", "Cluster API", "KubeSphere", "unknown", "kubeadm")
+    upstream = name in ("k0s", "kops", "minikube", "kind", "Cluster API", "KubeSphere", "unknown", "kubeadm")
     assert found["end_of_life"] == ("2026-06-28" if upstream else "2025-07-31" if name == "RKE" else None)
     assert found["status"] == ("warning" if found["end_of_life"] else "unknown")
     nodes = [{**one, "ready": False, "version": "v1.36.0"} for one in seen.nodes]
