@@ -81,8 +81,10 @@ def parse_needrestart(output: str) -> list[str]:
 
 
 def _needs_restarting(runner: Runner) -> list[str]:
-    """Ask dnf's needs-restarting plugin, which may not be installed."""
-    result = runner.run(["dnf", "needs-restarting", "--reboothint"], check=False, timeout=TIMEOUT_SECONDS)
+    """Ask dnf's needs-restarting plugin, which may not be installed. That of dnf 5 would load all repositories."""
+    result = runner.run(
+        ["dnf", "--disablerepo=*", "needs-restarting", "--reboothint"], check=False, timeout=TIMEOUT_SECONDS
+    )
     found = parse_needs_restarting(result.stdout)
     if result.rc and not found and not NO_PLUGIN.search(result.stderr):
         raise KubeopsError(

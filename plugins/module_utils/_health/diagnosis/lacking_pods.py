@@ -40,7 +40,8 @@ def why_not_scheduled(pod: Item) -> str:
     if pod["spec"].get("nodeName") or pod["status"].get("phase") != "Pending" or "deletionTimestamp" in metadata:
         return ""
     state: Item = next((found for found in pod["status"].get("conditions", ()) if found["type"] == "PodScheduled"), {})
-    if age(state.get("lastTransitionTime") or metadata["creationTimestamp"]) <= LASTING_SECONDS:
+    is_queued = state.get("reason") == "SchedulingGated"
+    if is_queued or age(state.get("lastTransitionTime") or metadata["creationTimestamp"]) <= LASTING_SECONDS:
         return ""
     if state:
         return str(state.get("message") or state.get("reason", "no reason"))
@@ -57,13 +58,16 @@ def _not_scheduled(api: ApiClient) -> Iterator[Lacking]:
             waiting.setdefault((metadata["namespace"], f"{owner} {name}"), []).append((pod, reason))
     for (namespace, workload), own in waiting.items():
         first, reason = own[0]
+        refused = any(state.get("reason") == "Unschedulable" for state in first["status"].get("conditions", ()))
         yield Lacking(
             namespace=namespace,
             workload=workload,
             pods=len(own),
             reason=sample.short(reason),
             pod=first["metadata"]["name"],
-            defaults=sample.short((first["metadata"].get("annotations") or {}).get(LIMIT_RANGER, "")),
+            defaults=sample.short((first["metadata"].get("annotations") or {}).get(LIMIT_RANGER, ""))
+            if refused
+            else "",
         )
 
 

@@ -131,7 +131,7 @@ def dns_service(live: Item, wanted: Item, deployment: Item, pods: Sequence[Item]
     served |= {53, *map(int, re.findall(r":(\d+)\s*\{", corefile))}
     if not any((p["port"], p["protocol"]) == (53, "UDP") and p["targetPort"] in served for p in spec.get("ports", ())):
         wrong["ports"] = "no UDP port 53 that leads to CoreDNS"
-    if spec.get("internalTrafficPolicy") == "Local":
+    if spec.get("internalTrafficPolicy") == "Local" and "selector" not in wrong:
         serving = {pod["spec"].get("nodeName") for pod in pods if selects(spec.get("selector") or {}, pod)}
         if others := sorted({pod["spec"].get("nodeName") for pod in pods} - serving - {None}):
             wrong["internalTrafficPolicy"] = f"internalTrafficPolicy Local, but no pod on {some(others)}"

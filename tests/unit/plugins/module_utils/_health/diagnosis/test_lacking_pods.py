@@ -16,7 +16,7 @@ LONG_AGO = "2020-01-01T00:00:00Z"
         ({"schedulerName": "volcano"}, None, "no scheduler named volcano has looked at it"),
         ({"schedulerName": "volcano", "nodeName": "w1"}, None, ""),
         ({"schedulerName": "default-scheduler"}, None, ""),
-        ({}, {"reason": "SchedulingGated", "message": "Scheduling is blocked"}, "Scheduling is blocked"),
+        ({}, {"reason": "SchedulingGated", "message": "Scheduling is blocked"}, ""),
         ({}, {"reason": "SchedulerError", "lastTransitionTime": LONG_AGO}, "SchedulerError"),
     ],
 )
