@@ -87,7 +87,7 @@ KNOWN = (
         "restart k3s on each server, which renews certificates that expire soon",
         "copy /etc/rancher/k3s/k3s.yaml again, or download a new kubeconfig from Rancher", version=r"[+-]k3s",
     ),
-    # k0sproject/k0s: embedded-bins/kubernetes/Dockerfile, static/_crds, pkg/certificate and docs/releases.md.
+    # k0sproject/k0s: embedded-bins/kubernetes/Dockerfile, static/_crds, pkg/certificate, and its page on releases.
     Distribution(
         "k0s", "install a newer k0s with k0sctl or Autopilot, first on the controllers",
         "restart k0s on each controller, which renews its certificates",
