@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Download to Linux nodes
-  when: not __upgrade_cluster_windows and not __upgrade_cluster_finished_worker | bool
+  when:
+    - not __upgrade_cluster_windows
+    - lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:download') | length > 0
   block:
     - name: Write kubeadm patches
       kubeops.cluster.managed_files:

@@ -3,11 +3,6 @@
 # The plan is recomputed before every step, so the current step is always the first.
 upgrade_cluster_hop: "{{ plan_upgrade_result.road.hops | first }}"
 __upgrade_cluster_windows: "{{ inventory_hostname in groups['windows_workers'] | default([]) }}"
-# A run that catches up other workers has nothing to do there.
-__upgrade_cluster_finished_worker: >-
-  {{ inventory_hostname not in groups['control_plane']
-     and ansible_facts.kubeops_upgrade.binaries.kubelet | default('', true) | regex_replace('^v', '') == upgrade_cluster_hop.to
-     and plan_upgrade_result.order.batches | select('contains', inventory_hostname) | list | length == 0 }}
 __upgrade_cluster_releases: /var/lib/kubeops/releases
 __upgrade_cluster_release: "{{ __upgrade_cluster_releases }}/v{{ upgrade_cluster_hop.to }}"
 __upgrade_cluster_failed_task: "{{ (ansible_failed_task | default({})).name | default('another host failed') }}"

@@ -160,6 +160,15 @@ def drain(host: Host, *, batch: Sequence[str]) -> dict[str, Any]:
     return {"batches": [node_names([host.name], host.hostvars)], "beside": node_names(batch, host.hostvars)}
 
 
+def download(host: Host) -> dict[str, str] | None:
+    """None for a worker that has this version already, while the run catches up others."""
+    version = hops(host)[0]["to"]
+    if host.name in host.group(CONTROL_PLANE) or any(host.name in batch for batch in order(host)["batches"]):
+        return {"version": version}
+    kubelet = host["ansible_facts"]["kubeops_upgrade"]["binaries"].get("kubelet") or ""
+    return None if kubelet.removeprefix("v") == version else {"version": version}
+
+
 def kubeadm_patches(host: Host) -> dict[str, Any] | None:
     """Files with kubeadm's patches."""
     found = patches(host)

@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.upgrade import upgrade
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.upgrade import upgrade, upgrade_steps
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 
 CONTROL_PLANES, WORKERS = ["cp1", "cp2"], ["w1", "w2", "w3", "w4", "w5"]
@@ -440,3 +440,14 @@ def test_the_time_left_follows_the_plan_and_then_the_workers(
 def test_workers_that_are_down_are_left_out_unless_no_host_would_remain(present: list[str], down: list[str]) -> None:
     found = {"down": ["node-w1", "node-cp1"]}
     assert upgrade.down_hosts(host(ansible_play_hosts=present), found=found) == {"hosts": down}
+
+
+@pytest.mark.parametrize(
+    ("name", "kubelet", "downloads"),
+    [("cp1", "v1.34.3", True), ("w1", "v1.34.3", True), ("w2", "v1.33.4", True), ("w2", "v1.34.3", False)],
+)
+def test_only_a_finished_worker_downloads_nothing(name: str, kubelet: str, downloads: bool) -> None:
+    plan = {"road": {"hops": [{"to": "1.34.3"}]}, "order": {"batches": [["w1"]]}}
+    facts = {"kubeops_upgrade": {"binaries": {"kubelet": kubelet}}}
+    found = upgrade_steps.download(host(inventory_hostname=name, plan_upgrade_result=plan, ansible_facts=facts))
+    assert bool(found) == downloads
