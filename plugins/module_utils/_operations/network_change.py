@@ -106,7 +106,7 @@ def _responses(peers: Sequence[str]) -> dict[str, str]:
     parts = ((peer, *peer.rpartition(":")) for peer in peers)
     wanted = [{"host": peer, "address": host.strip("[]"), "ports": [{"port": port}]} for peer, host, __, port in parts]
     found = probe_reachability(wanted, [], [], CONNECT_SECONDS)["peers"]
-    return {one["host"]: one["result"] for one in found if one["result"] in (OPEN, REFUSED)}
+    return {peer["host"]: peer["result"] for peer in found if peer["result"] in (OPEN, REFUSED)}
 
 
 def _lost(before: Mapping[str, str]) -> list[str]:

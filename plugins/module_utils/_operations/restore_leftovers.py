@@ -67,6 +67,10 @@ class Sandbox:
 def phantoms(sandboxes: Iterable[cri.Sandbox], known: Iterable[str]) -> list[Sandbox]:
     """Return the running pods whose UID the API server does not know, except static pods."""
     uids = set(known)
-    running = (one for one in sandboxes if one.ready and one.uid and one.source != _FILE)
-    found = [Sandbox(one.id, one.uid, one.name, one.namespace) for one in running if one.uid not in uids]
+    running = (sandbox for sandbox in sandboxes if sandbox.ready and sandbox.uid and sandbox.source != _FILE)
+    found = [
+        Sandbox(sandbox.id, sandbox.uid, sandbox.name, sandbox.namespace)
+        for sandbox in running
+        if sandbox.uid not in uids
+    ]
     return sorted(found, key=lambda sandbox: (sandbox.namespace, sandbox.name))

@@ -60,7 +60,11 @@ class Reconciler:
         """The object with these values. AWX is asked once for each kind."""
         if kind not in self._present:
             self._present[kind] = list(self._api.every(kind))
-        every = (one for one in self._present[kind] if all(one.get(name) == value for name, value in wanted.items()))
+        every = (
+            candidate
+            for candidate in self._present[kind]
+            if all(candidate.get(name) == value for name, value in wanted.items())
+        )
         return next(every, None)
 
     def _id(self, reference: Reference) -> int:
@@ -101,14 +105,14 @@ class Reconciler:
     def _credentials(self, path: str, target: str, found: Answer, wanted: Wanted) -> None:
         """A template has one credential of each type, except for vaults. A user's choice is kept."""
         summary = found.get("summary_fields", {}).get("credentials", ())
-        present = [self.find("credentials", id=one["id"]) or one for one in summary]
+        present = [self.find("credentials", id=attached["id"]) or attached for attached in summary]
         unused = [self.find("credential_types", name=name) for name in wanted.unused_credential_types]
         for name in wanted.credentials:
             credential = self._existing(Reference("credentials", name))
-            if any(one and one["id"] == credential["credential_type"] for one in unused):
+            if any(unused_type and unused_type["id"] == credential["credential_type"] for unused_type in unused):
                 continue
             same = "id" if credential["kind"] == "vault" else "credential_type"
-            if credential[same] in [one.get(same) for one in present]:
+            if credential[same] in [attached.get(same) for attached in present]:
                 continue
             self.steps.append(
                 Step("attach", f"credential {name} to {target}", "the template has no credential of this type")
@@ -117,7 +121,7 @@ class Reconciler:
                 self._api.post(f"{path}/credentials/", {"id": credential["id"]})
 
     def _labels(self, path: str, target: str, found: Answer, names: tuple[str, ...], organization: int) -> None:
-        present = {one["name"] for one in found.get("summary_fields", {}).get("labels", {}).get("results", ())}
+        present = {label["name"] for label in found.get("summary_fields", {}).get("labels", {}).get("results", ())}
         for name in names:
             if name not in present:
                 self.steps.append(Step("attach", f"label {name} to {target}", "the label is missing"))

@@ -63,7 +63,7 @@ def warnings(reconciler: Reconciler, pattern: Pattern, settings: Settings) -> It
             "this collection. Whoever publishes code there gets the SSH key of your nodes. "
             "Fix: set configure_awx_playbooks_url to a repository that you control."
         )
-    kinds = [one["name"] for one in pattern.setup.get("controller_credential_types", ())]
+    kinds = [credential_type["name"] for credential_type in pattern.setup.get("controller_credential_types", ())]
     missing = [name for name in kinds if not settings.superuser and not reconciler.owned("credential_types", name)]
     if missing:
         yield f"Only an AWX superuser can create credential types, so these were skipped: {', '.join(missing)}."
@@ -110,7 +110,7 @@ def _synchronise(api: Api, kind: str, found: Answer, fix: str, *, again: bool = 
         api.post(f"{path}update/", {})
     updates = f"{path}{'project' if kind == 'projects' else 'inventory'}_updates/?order_by=-id&page_size=1"
     last = clock.watch(
-        lambda: api.get(updates)["results"][0], lambda one: one["status"] not in UNFINISHED, SYNC_SECONDS
+        lambda: api.get(updates)["results"][0], lambda update: update["status"] not in UNFINISHED, SYNC_SECONDS
     )
     if last["status"] != "successful":
         output = api.get(f"{last['type']}s/{last['id']}/stdout/?format=json")["content"]

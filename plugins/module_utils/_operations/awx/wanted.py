@@ -229,7 +229,7 @@ def workflow_template(given: Mapping[str, Any], pattern: Pattern, settings: Sett
         **({"ask_variables_on_launch": False} if settings.approvers else {}),
     }
     prompts = {f"ask_{name}_on_launch": True for name in ("inventory", "limit", "variables")}
-    nodes = tuple(node(one, pattern) for one in given["simplified_workflow_nodes"])
+    nodes = tuple(node(entry, pattern) for entry in given["simplified_workflow_nodes"])
     return Wanted("workflow_job_templates", given["name"], fields, initial=prompts, survey=survey, nodes=nodes)
 
 

@@ -87,10 +87,10 @@ def restart_together(runner: Runner, names: Sequence[str]) -> None:
     restarts: list[Future[None]] = []
     with ThreadPoolExecutor() as pool:
         for name in names:
-            if not any(one.done() and one.exception() for one in restarts):
+            if not any(future.done() and future.exception() for future in restarts):
                 restarts.append(_begin_restart(pool, runner, name))
-    for one in restarts:
-        one.result()
+    for future in restarts:
+        future.result()
 
 
 def _begin_restart(pool: ThreadPoolExecutor, runner: Runner, name: str) -> Future[None]:
@@ -131,7 +131,7 @@ def require_key_loaded(key: model.SigningKey) -> None:
 
 def wait_until_served(runner: Runner) -> None:
     """Wait until every port of this control plane serves the certificate on disk, so that the old CA is unused."""
-    found = [each for each in renew.observe(runner).found if each.certificate]
+    found = [observed for observed in renew.observe(runner).found if observed.certificate]
     renew.wait_until_served(found, renew.SERVED_TIMEOUT, AT_ONCE)
 
 
@@ -171,4 +171,4 @@ def _wait(what: str, ready: Callable[[], bool], timeout: float) -> None:
 
 
 def _pem(certificates: Sequence[Certificate]) -> bytes:
-    return "".join(ssl.DER_cert_to_PEM_cert(one.der) for one in certificates).encode("ascii")
+    return "".join(ssl.DER_cert_to_PEM_cert(certificate.der) for certificate in certificates).encode("ascii")

@@ -190,7 +190,7 @@ class Node:
 
     def replaced(self, *, with_key: bool) -> list[str]:
         """The files that the whole rotation replaces. with_key: it includes this node's service account key."""
-        places = [*(one.place for one in self.authorities.values()), *([KEY_PLACE] if with_key else [])]
+        places = [*(authority.place for authority in self.authorities.values()), *([KEY_PLACE] if with_key else [])]
         pairs = [path for place in places for path in (place.cert, place.key)[: 2 if self.control_plane else 1]]
         kubeconfigs = list(self.trust) if CLUSTER in self.authorities else []
         keys = [f"{leaf.path[:-4]}.key" for leaf in self.leaves if leaf.path.endswith(".crt")]
@@ -198,7 +198,7 @@ class Node:
 
     def behind(self, stage: str) -> list[str]:
         """The leaf certificates that the old CA signed, which block the node's next stage."""
-        active = {one.name for one in self.authorities.values() if one.incoming is not None}
+        active = {authority.name for authority in self.authorities.values() if authority.incoming is not None}
         due = [leaf.name for leaf in self.leaves if not leaf.moved and leaf.authority in active]
         return [name for name in due if stage == MOVED or name not in KUBELET_LEAVES]
 
@@ -240,7 +240,9 @@ def require_one(authority: Authority) -> None:
     if authority.incoming is None and len(authority.bundle) > 1:
         raise Refusal(
             f"{authority.place.cert} holds {len(authority.bundle)} CAs, and rotate_ca did not start a rotation",
-            seen="; ".join(f"{one.subject} until {one.not_after:%Y-%m-%d}" for one in authority.bundle),
+            seen="; ".join(
+                f"{certificate.subject} until {certificate.not_after:%Y-%m-%d}" for certificate in authority.bundle
+            ),
             fix="finish the manual rotation: on every node, keep only the CA that is in use in that file",
             rule="ca_unclear",
         )

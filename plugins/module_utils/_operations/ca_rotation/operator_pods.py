@@ -51,8 +51,12 @@ def members(
     Pods that run once, such as the steps of a pipeline, have another restart policy.
     """
     above = publish.by_name(replica_sets)
-    owned = (one["metadata"] for one in stateful_sets if on_delete(one) and one["metadata"].get("ownerReferences"))
-    held = {Owner("StatefulSet", one["namespace"], one["name"]) for one in owned}
+    owned = (
+        stateful_set["metadata"]
+        for stateful_set in stateful_sets
+        if on_delete(stateful_set) and stateful_set["metadata"].get("ownerReferences")
+    )
+    held = {Owner("StatefulSet", metadata["namespace"], metadata["name"]) for metadata in owned}
     found = []
     for pod in pods:
         owner = publish.owner_of(pod, above)
@@ -81,7 +85,7 @@ class Restart:
         if not self.published:
             return []
         found = members(items("pods", ""), items("replicasets", APPS), items("statefulsets", APPS), self.published)
-        return [one for one in found if one.pod.namespace in self.published]
+        return [member for member in found if member.pod.namespace in self.published]
 
     def run(self, guard: Callable[[], None]) -> None:
         """Evict each old pod once. On a node whose clock is late, its replacement looks old too.
@@ -92,50 +96,52 @@ class Restart:
             if node.cordoned_by == REASON:
                 act.uncordon(self.client, node.name)
         found = self.observe()
-        first = {one.pod.uid for one in found}
-        while due := [one for one in found if one.old and one.pod.uid in first]:
+        first = {member.pod.uid for member in found}
+        while due := [member for member in found if member.old and member.pod.uid in first]:
             guard()
             owners = clock.watch(partial(self._evict, first), bool, min(self.timeout, RETRY_SECONDS), POLL_SECONDS)
             owners = owners or self._release(due, self.observe())
-            self._await_replacements([one for one in found if one.owner in owners])
+            self._await_replacements([member for member in found if member.owner in owners])
             found = self.observe()
 
     def _evict(self, uids: Collection[str]) -> set[Owner]:
         """Evict one of these pods for each owner, if its budget allows that. Return these owners."""
         found = self.observe()
-        due = [one for one in found if one.old and one.pod.uid in uids]
-        owners = {one.owner for one in due if one.pod.deleting}
-        for one in (one for one in due if not obstacle(one, found)):
-            if one.owner not in owners and len(owners) < self.at_once and not act.evict(self.client, one.pod):
-                owners.add(one.owner)
+        due = [member for member in found if member.old and member.pod.uid in uids]
+        owners = {member.owner for member in due if member.pod.deleting}
+        for member in (candidate for candidate in due if not obstacle(candidate, found)):
+            if member.owner not in owners and len(owners) < self.at_once and not act.evict(self.client, member.pod):
+                owners.add(member.owner)
         return owners
 
     def _release(self, due: Sequence[Member], found: Sequence[Member]) -> set[Owner]:
         """Cordon the node of a protected pod, so that its operator moves that role to another pod."""
-        reasons = {one.pod.uid: obstacle(one, found) or _alone(one, found) for one in due}
-        replicated = [one for one in due if not reasons[one.pod.uid]]
+        reasons = {member.pod.uid: obstacle(member, found) or _alone(member, found) for member in due}
+        replicated = [member for member in due if not reasons[member.pod.uid]]
         if not replicated:
             raise _protected(due, "; ".join(dict.fromkeys(reasons.values())))
-        one = replicated[0]
-        ours = not act.node(self.client, one.pod.node).unschedulable
+        member = replicated[0]
+        ours = not act.node(self.client, member.pod.node).unschedulable
         if ours:
-            act.cordon(self.client, one.pod.node, REASON)
+            act.cordon(self.client, member.pod.node, REASON)
         try:
-            rejection = clock.watch(lambda: self._evict_if_old(one), operator.not_, self.timeout)
+            rejection = clock.watch(lambda: self._evict_if_old(member), operator.not_, self.timeout)
         finally:
             if ours:
-                act.uncordon(self.client, one.pod.node)
+                act.uncordon(self.client, member.pod.node)
         if rejection:
-            raise _protected([one], f"{rejection}; {one.pod.node} was cordoned for {self.timeout:g} s")
-        return {one.owner}
+            raise _protected([member], f"{rejection}; {member.pod.node} was cordoned for {self.timeout:g} s")
+        return {member.owner}
 
-    def _evict_if_old(self, one: Member) -> str:
+    def _evict_if_old(self, member: Member) -> str:
         """A switchover may restart the pod's container instead."""
-        same = [other for other in self.observe([one.pod.namespace]) if other.pod.uid == one.pod.uid and other.old]
-        return act.evict(self.client, one.pod) if same else ""
+        same = [
+            other for other in self.observe([member.pod.namespace]) if other.pod.uid == member.pod.uid and other.old
+        ]
+        return act.evict(self.client, member.pod) if same else ""
 
     def _await_replacements(self, before: Sequence[Member]) -> None:
-        namespaces = {one.pod.namespace for one in before}
+        namespaces = {member.pod.namespace for member in before}
         left = clock.watch(lambda: short_of_pods(before, self.observe(namespaces)), operator.not_, self.timeout)
         if left:
             raise KubeopsError(
@@ -147,39 +153,41 @@ class Restart:
 
 def steps(found: Iterable[Member]) -> list[Step]:
     """One step for each old pod."""
-    return [Step("evict", one.pod.key, "it read the CAs when it started") for one in found if one.old]
+    return [Step("evict", member.pod.key, "it read the CAs when it started") for member in found if member.old]
 
 
 def short_of_pods(before: Sequence[Member], now: Sequence[Member]) -> list[str]:
     """Return the owners that have a terminating pod, or fewer ready pods than before (pure)."""
 
     def ready(found: Sequence[Member], owner: Owner) -> int:
-        return sum(one.serves for one in found if one.owner == owner)
+        return sum(member.serves for member in found if member.owner == owner)
 
-    terminating = {one.owner for one in now if one.pod.deleting}
-    owners = sorted({one.owner for one in before})
+    terminating = {member.owner for member in now if member.pod.deleting}
+    owners = sorted({member.owner for member in before})
     return [str(owner) for owner in owners if owner in terminating or ready(now, owner) < ready(before, owner)]
 
 
-def obstacle(one: Member, found: Sequence[Member]) -> str:
+def obstacle(member: Member, found: Sequence[Member]) -> str:
     """Why an eviction could cost data or a quorum, which only a budget would prevent; empty if it cannot (pure)."""
-    others = [other for other in found if other.owner == one.owner and other.pod.uid != one.pod.uid]
-    if one.pod.empty_dirs:
-        return f"{one.owner} has data in emptyDir volumes"
-    if one.serves and not all(other.serves for other in others):
-        return f"another pod of {one.owner} is not ready"
+    others = [other for other in found if other.owner == member.owner and other.pod.uid != member.pod.uid]
+    if member.pod.empty_dirs:
+        return f"{member.owner} has data in emptyDir volumes"
+    if member.serves and not all(other.serves for other in others):
+        return f"another pod of {member.owner} is not ready"
     return ""
 
 
-def _alone(one: Member, found: Sequence[Member]) -> str:
-    elsewhere = any(other.owner == one.owner and other.serves and other.pod.node != one.pod.node for other in found)
-    return "" if elsewhere else f"the eviction was rejected, and {one.owner} has no ready pod on another node"
+def _alone(member: Member, found: Sequence[Member]) -> str:
+    elsewhere = any(
+        other.owner == member.owner and other.serves and other.pod.node != member.pod.node for other in found
+    )
+    return "" if elsewhere else f"the eviction was rejected, and {member.owner} has no ready pod on another node"
 
 
 def _protected(due: Sequence[Member], why: str) -> KubeopsError:
-    commands = "; ".join(f"kubectl -n {one.pod.namespace} delete pod {one.pod.name}" for one in due[:10])
+    commands = "; ".join(f"kubectl -n {member.pod.namespace} delete pod {member.pod.name}" for member in due[:10])
     return KubeopsError(
-        f"these pods trust only the old CAs, and cannot be evicted: {some([one.pod.key for one in due], 10)}",
+        f"these pods trust only the old CAs, and cannot be evicted: {some([member.pod.key for member in due], 10)}",
         seen=f"{why}. The old CAs still sign",
         fix=f"repair that, or restart them when you can accept the consequences ({commands}); {RESUME}",
         details={"changed": True},

@@ -57,9 +57,9 @@ _SINGLE = re.compile(r"(--(?:client-ca-file|cluster-signing-cert-file)=)(\S+)")
 
 def plan(stage: str, node: Node) -> Plan:
     """Return the steps that bring this node to the stage; none where it is there or past it."""
-    active = [one for one in node.authorities.values() if one.incoming is not None]
+    active = [authority for authority in node.authorities.values() if authority.incoming is not None]
     steps = _authority_steps(TRUSTED if stage == SWITCHED else stage, node, active)
-    steps += [step for step in key_plan.steps(stage, node) if step.target not in {one.target for one in steps}]
+    steps += [step for step in key_plan.steps(stage, node) if step.target not in {planned.target for planned in steps}]
     if not active and not node.service_account.incoming:
         return Plan(tuple(steps))
     named = {step.target for step in steps}
@@ -72,10 +72,10 @@ def plan(stage: str, node: Node) -> Plan:
 def _authority_steps(stage: str, node: Node, active: Collection[Authority]) -> list[Step]:
     if not active:
         return _orphans(node) if stage == FINISHED else []
-    steps = [step for one in active for step in _bundle(stage, one, node)]
-    if model.CLUSTER in {one.name for one in active}:
+    steps = [step for authority in active for step in _bundle(stage, authority, node)]
+    if model.CLUSTER in {authority.name for authority in active}:
         steps += _cluster(stage, node)
-    steps += _leaves(stage, node, {one.name for one in active})
+    steps += _leaves(stage, node, {authority.name for authority in active})
     if stage == FINISHED:
         steps += [*_clean(node, active), *_orphans(node)]
     return steps
@@ -88,14 +88,14 @@ def made(authorities: Collection[Authority], handed_out: Collection[str]) -> Pla
     nodes may trust it.
     """
     steps, refusals = [], []
-    for one in authorities:
-        if one.incoming is None:
-            steps.append(Step(MAKE, one.place.next_cert, "the CA is due for rotation"))
-        elif not one.next_key and one.key != one.incoming.public_key:
-            if one.name in handed_out:
-                steps.append(Step(MAKE, one.place.next_cert, f"{one.place.next_key} is missing"))
+    for authority in authorities:
+        if authority.incoming is None:
+            steps.append(Step(MAKE, authority.place.next_cert, "the CA is due for rotation"))
+        elif not authority.next_key and authority.key != authority.incoming.public_key:
+            if authority.name in handed_out:
+                steps.append(Step(MAKE, authority.place.next_cert, f"{authority.place.next_key} is missing"))
             else:
-                refusals.append(_keyless(one.place))
+                refusals.append(_keyless(authority.place))
     return Plan(tuple(steps), tuple(refusals))
 
 
@@ -114,7 +114,7 @@ def wanted(stage: str, authority: Authority) -> tuple[Certificate, ...]:
     incoming = authority.incoming
     if incoming is None or stage == MADE:
         return authority.bundle
-    old = tuple(one for one in authority.bundle if one.fingerprint != incoming.fingerprint)
+    old = tuple(certificate for certificate in authority.bundle if certificate.fingerprint != incoming.fingerprint)
     if stage == TRUSTED:
         return authority.bundle if len(old) < len(authority.bundle) else (*old, incoming)
     return (incoming, *old) if stage in (SIGNED, MOVED) else (incoming,)
@@ -128,9 +128,9 @@ def read_once(kubelet_ca: str) -> Mapping[str, tuple[str, ...]]:
 def restarts(node: Node, touched: Collection[str] = ()) -> list[Step]:
     """Return the components that started before one of their files was, or would be, written."""
     steps = []
-    client = tuple(each.path for each in node.leaves if _is_new_client(each, touched))
+    client = tuple(leaf.path for leaf in node.leaves if _is_new_client(leaf, touched))
     of_key = key_plan.READ_ONCE if node.service_account.incoming else {}
-    key_alone = of_key and not any(one.incoming for one in node.authorities.values())
+    key_alone = of_key and not any(authority.incoming for authority in node.authorities.values())
     for component, files in read_once(node.kubelet_ca).items():
         of_cas = (*files, *client) if component == API_SERVER else files
         read = (*(() if key_alone else of_cas), *of_key.get(component, ()))
@@ -239,7 +239,7 @@ def _kubelet(leaf: model.Leaf) -> list[Step]:
 
 def _clean(node: Node, active: Collection[Authority]) -> list[Step]:
     """Remove the certificate before its key: without the key, it would look like an unfinished rotation."""
-    files = [path for one in active for path in (one.place.next_cert, one.place.next_key)]
+    files = [path for authority in active for path in (authority.place.next_cert, authority.place.next_key)]
     if not node.control_plane:
         return []
     signing = [model.SIGNING] if node.signing else []
@@ -248,9 +248,10 @@ def _clean(node: Node, active: Collection[Authority]) -> list[Step]:
 
 def _orphans(node: Node) -> list[Step]:
     """Keys left by a run that was interrupted between removing a certificate and its key."""
-    alone = [one for one in node.authorities.values() if one.incoming is None and one.next_key]
+    alone = [authority for authority in node.authorities.values() if authority.incoming is None and authority.next_key]
     return [
-        Step(REMOVE, one.place.next_key, "its certificate was removed, and the rotation is complete") for one in alone
+        Step(REMOVE, authority.place.next_key, "its certificate was removed, and the rotation is complete")
+        for authority in alone
     ]
 
 
@@ -267,13 +268,17 @@ def _refusals(stage: str, node: Node, active: Collection[Authority]) -> list[Ref
     """Refuse a stage that the node is not ready for."""
     if stage in (SIGNED, MOVED):
         return [
-            _early(stage, f"{one.place.cert} does not contain the new CA yet") for one in active if one.reached == MADE
+            _early(stage, f"{authority.place.cert} does not contain the new CA yet")
+            for authority in active
+            if authority.reached == MADE
         ]
     if stage == DROPPED:
         return [_early(stage, f"the old CA signed {name}") for name in node.behind(MOVED)]
     if stage == FINISHED:
         return [
-            _early(stage, f"{one.place.cert} is at the stage {one.reached}") for one in active if one.reached != DROPPED
+            _early(stage, f"{authority.place.cert} is at the stage {authority.reached}")
+            for authority in active
+            if authority.reached != DROPPED
         ]
     return []
 
@@ -288,4 +293,4 @@ def _early(stage: str, seen: str) -> Refused:
 
 
 def _prints(certificates: Collection[Certificate]) -> tuple[str, ...]:
-    return tuple(one.fingerprint for one in certificates)
+    return tuple(certificate.fingerprint for certificate in certificates)

@@ -45,8 +45,8 @@ def observe(
     kubeconfigs: additional ones on a control plane that are rotated with kubeadm's.
     """
     found = renew.observe(runner, kubeconfigs).found if control_plane() else []
-    odd = {each.entry.path: why for each in found if each.is_owned and (why := _odd(each))}
-    kept = [each for each in found if each.certificate and each.entry.path not in odd]
+    odd = {observed.entry.path: why for observed in found if observed.is_owned and (why := _odd(observed))}
+    kept = [observed for observed in found if observed.certificate and observed.entry.path not in odd]
     here = [place for place in places() if place.name in names]
     authorities = {place.name: authority(place, incoming.get(place.name, "")) for place in here}
     leaves = [*_leaves(kept, authorities), *_kubelet_leaves(authorities)]
@@ -54,7 +54,7 @@ def observe(
     kubelets = kubelet_ca()
     return model.Node(
         authorities=authorities,
-        trust=_trust([each.entry.path for each in kept if each.is_owned]),
+        trust=_trust([observed.entry.path for observed in kept if observed.is_owned]),
         leaves=leaves,
         passed_over=odd,
         manager=files.read_text(plan.CONTROLLER_MANAGER_MANIFEST) or "",
@@ -96,7 +96,13 @@ def began(runner: Runner) -> dict[str, float]:
     found = processes.started(["kubelet"])
     if control_plane():
         newest = containers.newest()
-        found.update({name: one.began for name, one in newest.items() if one.running and name in plan.READ_ONCE})
+        found.update(
+            {
+                name: container.began
+                for name, container in newest.items()
+                if container.running and name in plan.READ_ONCE
+            }
+        )
     return found
 
 
@@ -129,9 +135,11 @@ def _trust(owned: Sequence[str]) -> dict[str, tuple[str, ...]]:
 
 def _leaves(found: Sequence[Found], authorities: Mapping[str, model.Authority]) -> list[model.Leaf]:
     return [
-        _leaf(each.entry.name, each.entry.path, each.certificate or b"", authorities[each.entry.authority])
-        for each in found
-        if each.entry.authority in authorities
+        _leaf(
+            observed.entry.name, observed.entry.path, observed.certificate or b"", authorities[observed.entry.authority]
+        )
+        for observed in found
+        if observed.entry.authority in authorities
     ]
 
 
@@ -166,7 +174,7 @@ def _public_part(key: bytes) -> bytes:
 
 def _prints(pem: bytes | None) -> tuple[str, ...]:
     found: tuple[Certificate, ...] = load.certificates(pem) if pem else ()
-    return tuple(one.fingerprint for one in found)
+    return tuple(certificate.fingerprint for certificate in found)
 
 
 def _modified(read_once: Sequence[Sequence[str]]) -> dict[str, float]:

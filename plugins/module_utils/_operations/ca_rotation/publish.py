@@ -134,7 +134,7 @@ def plan(client: ApiClient, restart: str, rule: Rule) -> list[Step]:
         reason = "aggregated API servers read the CAs from it"
         steps.append(Step("publish", "ConfigMap kube-system/extension-apiserver-authentication", reason))
     mark = _mark()
-    return [*steps, *(restart_step(one, mark) for one in due(workloads(client, restart, mark), mark))]
+    return [*steps, *(restart_step(workload, mark) for workload in due(workloads(client, restart, mark), mark))]
 
 
 def due_workloads(client: ApiClient, scope: str) -> tuple[list[Workload], str]:
@@ -145,14 +145,18 @@ def due_workloads(client: ApiClient, scope: str) -> tuple[list[Workload], str]:
 
 def due(found: Sequence[Workload], mark: str) -> list[Workload]:
     """Return workloads whose pods are to be replaced or waited for, the cluster's own first."""
-    left = [one for one in found if one.mark != mark or not (one.was_unready(mark) or rolled_out(one.item))]
-    return sorted(left, key=lambda one: (one.namespace != "kube-system", one.namespace))
+    left = [
+        workload
+        for workload in found
+        if workload.mark != mark or not (workload.was_unready(mark) or rolled_out(workload.item))
+    ]
+    return sorted(left, key=lambda workload: (workload.namespace != "kube-system", workload.namespace))
 
 
-def restart_step(one: Workload, mark: str) -> Step:
+def restart_step(workload: Workload, mark: str) -> Step:
     """Restart a workload, or wait for a restart that an earlier run triggered."""
-    data = {"mark": mark, "held": held(one.item), "begun": one.mark == mark}
-    return Step("restart", one.path, "its pods read the CAs and their token when they started", data)
+    data = {"mark": mark, "held": held(workload.item), "begun": workload.mark == mark}
+    return Step("restart", workload.path, "its pods read the CAs and their token when they started", data)
 
 
 def refusals(steps: Sequence[Step]) -> list[Refused]:
@@ -194,11 +198,13 @@ def restart_workloads(
 
 
 def _stalled(client: ApiClient, stalled: Sequence[Workload], timeout: float) -> KubeopsError:
-    found = [stall_cause(one.item, client.items(object_path("pods", "", one.namespace))) for one in stalled]
-    scope = "none" if any(in_scope(one.namespace, "system") for one in stalled) else "system"
+    found = [
+        stall_cause(workload.item, client.items(object_path("pods", "", workload.namespace))) for workload in stalled
+    ]
+    scope = "none" if any(in_scope(workload.namespace, "system") for workload in stalled) else "system"
     return KubeopsError(
         f"the rolling restart of {', '.join(map(str, stalled))} has not finished after {timeout:g} s",
-        seen="; ".join(f"{one}: {cause.reason}" for one, cause in zip(stalled, found)),
+        seen="; ".join(f"{workload}: {cause.reason}" for workload, cause in zip(stalled, found)),
         fix=f"remove the cause (kubectl -n {stalled[0].namespace} describe {found[0].target}), {RESUME}; or "
         + BY_HAND.format(scope=scope),
     )
@@ -207,7 +213,11 @@ def _stalled(client: ApiClient, stalled: Sequence[Workload], timeout: float) -> 
 def unready(client: ApiClient, scope: str) -> list[str]:
     """Return the workloads that were not ready before their restart, and still are not."""
     mark = _mark()
-    return [one.path for one in workloads(client, scope, mark) if one.was_unready(mark) and not rolled_out(one.item)]
+    return [
+        workload.path
+        for workload in workloads(client, scope, mark)
+        if workload.was_unready(mark) and not rolled_out(workload.item)
+    ]
 
 
 def _unready(client: ApiClient, steps: Sequence[Step]) -> list[str]:
@@ -239,7 +249,9 @@ def workloads(client: ApiClient, scope: str, mark: str) -> list[Workload]:
         return []
     found = [Workload(kind, item) for kind in KINDS for item in client.items(object_path(KINDS[kind], "", group=APPS))]
     return [
-        one for one in found if in_scope(one.namespace, scope) and holds_token(one.item["spec"]["template"]["spec"])
+        workload
+        for workload in found
+        if in_scope(workload.namespace, scope) and holds_token(workload.item["spec"]["template"]["spec"])
     ]
 
 
@@ -253,7 +265,9 @@ def left_behind(
 ) -> list[str]:
     """Return the owners of running pods that are not restarted here, and older than the time of their namespace."""
     replaced = {
-        (one.kind, one.namespace, one.name) for one in workloads(client, scope, _mark()) if not on_delete(one.item)
+        (workload.kind, workload.namespace, workload.name)
+        for workload in workloads(client, scope, _mark())
+        if not on_delete(workload.item)
     }
     pods = client.each("/api/v1/pods?fieldSelector=status.phase%3DRunning")
     return owners(pods, replica_set_owners(client), {*replaced, *evicted}, published)
@@ -306,7 +320,7 @@ def has_old_cas(pod: Item, published: Mapping[str, str]) -> bool:
 
 def began(pod: Mapping[str, Any]) -> str:
     """The start time of a pod's oldest container; applications read the CAs at startup."""
-    states = [one.get("state", {}).get("running") for one in pod["status"].get("containerStatuses", [])]
+    states = [container.get("state", {}).get("running") for container in pod["status"].get("containerStatuses", [])]
     return min((str(state["startedAt"]) for state in states if state), default=str(pod["status"].get("startTime", "")))
 
 
@@ -316,7 +330,7 @@ def published_at(config_map: Mapping[str, Any], incoming: frozenset[str]) -> str
     if not incoming <= held:
         return NEVER
     metadata = config_map["metadata"]
-    written = [str(each.get("time", "")) for each in metadata.get("managedFields", [])]
+    written = [str(entry.get("time", "")) for entry in metadata.get("managedFields", [])]
     return max([str(metadata.get("creationTimestamp", "")), *written]) if held != incoming else ""
 
 
@@ -348,7 +362,7 @@ def held(item: Mapping[str, Any]) -> str:
 
 def prints(pem: str) -> frozenset[str]:
     """Fingerprints of the certificates in a text, none where it holds none."""
-    return frozenset(one.fingerprint for one in _certificates(pem))
+    return frozenset(certificate.fingerprint for certificate in _certificates(pem))
 
 
 def _certificates(pem: str) -> tuple[Certificate, ...]:
@@ -408,7 +422,7 @@ def _merged(client: ApiClient, rule: Rule) -> list[str]:
     stale = _stale_client_cas(client, rule)
     if stale:
         pems = {
-            key: "".join(ssl.DER_cert_to_PEM_cert(one.der) for one in _certificates(text))
+            key: "".join(ssl.DER_cert_to_PEM_cert(certificate.der) for certificate in _certificates(text))
             for key, text in stale.items()
         }
         client.patch(AUTHENTICATION, {"data": pems}, MERGE_PATCH)
@@ -417,7 +431,7 @@ def _merged(client: ApiClient, rule: Rule) -> list[str]:
 
 def _controller(metadata: Mapping[str, Any]) -> tuple[str, str] | None:
     """Kind and name of its controller. A static pod's is a Node, and it has no token."""
-    owned = [each for each in metadata.get("ownerReferences", []) if each.get("controller")]
+    owned = [owner for owner in metadata.get("ownerReferences", []) if owner.get("controller")]
     return (str(owned[0]["kind"]), str(owned[0]["name"])) if owned else None
 
 

@@ -50,13 +50,16 @@ def start(control_planes: Sequence[str], results: Mapping[str, Mapping[str, Any]
     A rotation in progress is finished before another one starts. If no node trusts a new CA yet, all due CAs are
     included, because the run may have been interrupted while it created them.
     """
-    found = [(host, one) for host in control_planes for one in results.get(host, {}).get("authorities", [])]
-    holders = [host for host, one in found if one["incoming"]]
+    found = [(host, authority) for host in control_planes for authority in results.get(host, {}).get("authorities", [])]
+    holders = [host for host, authority in found if authority["incoming"]]
     holder = (holders or [*control_planes, ""])[0]
-    begun = {one["name"] for __, one in found if one["incoming"]}
-    due = {one["name"] for __, one in found if one["due"]} - begun
+    begun = {authority["name"] for __, authority in found if authority["incoming"]}
+    due = {authority["name"] for __, authority in found if authority["due"]} - begun
     # The first control plane creates the CAs; another holder could not provide the missing ones.
-    early = all(one["reached"] in (model.NOTHING, model.MADE) for __, one in found) and holder in control_planes[:1]
+    early = (
+        all(authority["reached"] in (model.NOTHING, model.MADE) for __, authority in found)
+        and holder in control_planes[:1]
+    )
     names = begun | due if early else begun
     return {
         "authorities": [name for name in model.ROTATABLE if name in names],
@@ -105,10 +108,10 @@ def _key_progress(stage: str, results: Mapping[str, Mapping[str, Any]], control_
     if stage == PUBLISHED:
         return _progress(stage, results, control_planes)
     levels = {
-        host: _LEVELS.index(one["reached"])
+        host: _LEVELS.index(authority["reached"])
         for host, result in results.items()
-        for one in result.get("authorities", [])
-        if one["name"] == model.SERVICE_ACCOUNT
+        for authority in result.get("authorities", [])
+        if authority["name"] == model.SERVICE_ACCOUNT
     }
     wanted = _LEVELS.index(model.SIGNED if stage in (model.SWITCHED, model.MOVED) else stage)
     done = [host for host, level in levels.items() if level >= wanted]
@@ -119,7 +122,7 @@ def _key_progress(stage: str, results: Mapping[str, Mapping[str, Any]], control_
 
 
 def _without_key(result: Mapping[str, Any]) -> dict[str, Any]:
-    cas = [one for one in result.get("authorities", []) if one["name"] != model.SERVICE_ACCOUNT]
+    cas = [authority for authority in result.get("authorities", []) if authority["name"] != model.SERVICE_ACCOUNT]
     return {**result, "authorities": cas}
 
 
@@ -129,7 +132,7 @@ def _sentence(hosts: Sequence[str], done: Sequence[str]) -> str:
 
 
 def _done(stage: str, result: Mapping[str, Any]) -> bool:
-    reached = [_LEVELS.index(one["reached"]) for one in result.get("authorities", [])]
+    reached = [_LEVELS.index(authority["reached"]) for authority in result.get("authorities", [])]
     if not reached or stage == model.FINISHED:
         return not reached
     wanted = model.SIGNED if stage == model.MOVED else stage
@@ -167,15 +170,15 @@ def _behind(results: Mapping[str, Mapping[str, Any]]) -> list[str]:
 
 
 def _lowest(result: Mapping[str, Any]) -> int:
-    return min(_LEVELS.index(one["reached"]) for one in result["authorities"])
+    return min(_LEVELS.index(authority["reached"]) for authority in result["authorities"])
 
 
 def _two_incoming(name: str, results: Mapping[str, Mapping[str, Any]]) -> list[str]:
     holders: dict[str, list[str]] = {}
     for host, result in results.items():
-        for one in result.get("authorities", []):
-            if one["name"] == name and one["incoming"]:
-                holders.setdefault(one["incoming"], []).append(host)
+        for authority in result.get("authorities", []):
+            if authority["name"] == name and authority["incoming"]:
+                holders.setdefault(authority["incoming"], []).append(host)
     if len(holders) < 2:
         return []
     seen = "; ".join(f"{mark[:12]} on {', '.join(hosts)}" for mark, hosts in holders.items())

@@ -128,11 +128,14 @@ def legacy(
 def _secret_names(spec: Mapping[str, Any]) -> Iterator[str]:
     for volume in spec.get("volumes") or []:
         yield volume.get("secret", {}).get("secretName", "")
-        yield from (one.get("secret", {}).get("name", "") for one in volume.get("projected", {}).get("sources") or [])
-    for container in (*spec.get("initContainers", ()), *spec["containers"]):
-        yield from (one.get("secretRef", {}).get("name", "") for one in container.get("envFrom", ()))
         yield from (
-            one.get("valueFrom", {}).get("secretKeyRef", {}).get("name", "") for one in container.get("env", ())
+            source.get("secret", {}).get("name", "") for source in volume.get("projected", {}).get("sources") or []
+        )
+    for container in (*spec.get("initContainers", ()), *spec["containers"]):
+        yield from (source.get("secretRef", {}).get("name", "") for source in container.get("envFrom", ()))
+        yield from (
+            variable.get("valueFrom", {}).get("secretKeyRef", {}).get("name", "")
+            for variable in container.get("env", ())
         )
 
 

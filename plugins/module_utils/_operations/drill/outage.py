@@ -52,7 +52,7 @@ def rules(ssh_port: int) -> list[list[str]]:
 
 def ending() -> list[str]:
     """Return the idempotent commands that recover the node (pure)."""
-    rules_gone = [f"ip {family} rule delete priority {one}" for family in FAMILIES for one in (CUT, SSH, ON)]
+    rules_gone = [f"ip {family} rule delete priority {priority}" for family in FAMILIES for priority in (CUT, SSH, ON)]
     balancer = f"if systemctl is-enabled --quiet {KEEPALIVED}; then systemctl start {KEEPALIVED}; fi"
     return [*rules_gone, balancer, "systemctl start kubelet"]
 

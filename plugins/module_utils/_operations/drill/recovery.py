@@ -35,10 +35,10 @@ def pod(name: str, image: str) -> dict[str, Any]:
 
 def staying(node: str, image: str) -> dict[str, Any]:
     """Return a pod that is bound to the node and tolerates its failure (pure)."""
-    one = pod(STAYS, image)
-    one["spec"].update(nodeName=node, tolerations=[{"operator": "Exists"}])
-    one["metadata"].update(name=STAYS, namespace=NAMESPACE)
-    return {"apiVersion": "v1", "kind": "Pod", **one}
+    pinned = pod(STAYS, image)
+    pinned["spec"].update(nodeName=node, tolerations=[{"operator": "Exists"}])
+    pinned["metadata"].update(name=STAYS, namespace=NAMESPACE)
+    return {"apiVersion": "v1", "kind": "Pod", **pinned}
 
 
 def moving(node: str, image: str, toleration: int, taints: Iterable[Mapping[str, Any]] = ()) -> dict[str, Any]:
@@ -51,7 +51,10 @@ def moving(node: str, image: str, toleration: int, taints: Iterable[Mapping[str,
     own = [{"key": key, "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": toleration} for key in GONE]
     here = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": [node]}]}
     template["spec"].update(
-        tolerations=[*({"key": one["key"], "operator": "Exists"} for one in taints), *(own if toleration >= 0 else [])],
+        tolerations=[
+            *({"key": taint["key"], "operator": "Exists"} for taint in taints),
+            *(own if toleration >= 0 else []),
+        ],
         affinity={
             "nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 100, "preference": here}]}
         },
@@ -73,7 +76,7 @@ def prepare(api: ApiClient, node: str, image: str, toleration: int, timeout: flo
     taints = ((api.get(object_path("nodes", node)) or {}).get("spec") or {}).get("taints") or []
     api.create(object_path("deployments", "", NAMESPACE, "apps/v1"), moving(node, image, toleration, taints))
     if not clock.until(lambda: len(ready(pods(api), {node})) == 2, timeout, POLL_SECONDS):
-        seen = {one["metadata"]["name"]: _place(one) for one in pods(api)}
+        seen = {item["metadata"]["name"]: _place(item) for item in pods(api)}
         raise KubeopsError(
             f"the test pods are not running on {node}",
             seen=", ".join(f"{name} {where}" for name, where in seen.items()) or "none was created",
@@ -82,8 +85,8 @@ def prepare(api: ApiClient, node: str, image: str, toleration: int, timeout: flo
     return [name for name in LEASES if holder(api, name) == node]
 
 
-def _place(one: Mapping[str, Any]) -> str:
-    return f"on {one['spec'].get('nodeName') or 'no node'}: {pod_condition(one).reason or 'ready'}"
+def _place(item: Mapping[str, Any]) -> str:
+    return f"on {item['spec'].get('nodeName') or 'no node'}: {pod_condition(item).reason or 'ready'}"
 
 
 def pods(api: ApiClient) -> list[dict[str, Any]]:
@@ -94,9 +97,9 @@ def pods(api: ApiClient) -> list[dict[str, Any]]:
 def ready(found: Sequence[Mapping[str, Any]], nodes: Collection[str]) -> list[str]:
     """Return the names of the test pods that are ready on these nodes (pure)."""
     return [
-        one["metadata"]["labels"]["app.kubernetes.io/name"]
-        for one in found
-        if one["spec"].get("nodeName") in nodes and pod_condition(one).ready
+        item["metadata"]["labels"]["app.kubernetes.io/name"]
+        for item in found
+        if item["spec"].get("nodeName") in nodes and pod_condition(item).ready
     ]
 
 
@@ -114,7 +117,7 @@ def measure(api: ApiClient, node: str, since: datetime, leases: Sequence[str], t
     def look() -> bool:
         if leases and "leader" not in found and all(holder(api, name) not in ("", node) for name in leases):
             found["leader"] = elapsed(since)
-        others = {one["spec"].get("nodeName", "") for one in pods(api)} - {node, ""}
+        others = {item["spec"].get("nodeName", "") for item in pods(api)} - {node, ""}
         if "move" not in found and MOVES in ready(pods(api), others):
             found["move"] = elapsed(since)
         return wanted <= found.keys()
@@ -128,7 +131,7 @@ def restart(api: ApiClient, node: str, since: datetime, timeout: float) -> dict[
     found: dict[str, float] = {}
 
     def look() -> bool:
-        here = [one for one in pods(api) if one["metadata"]["name"] == STAYS]
+        here = [item for item in pods(api) if item["metadata"]["name"] == STAYS]
         if ready(here, {node}) and began(here[0]) > since:
             found["restart"] = elapsed(since)
         return bool(found)
@@ -140,18 +143,18 @@ def restart(api: ApiClient, node: str, since: datetime, timeout: float) -> dict[
 def readiness(api: ApiClient) -> dict[str, bool]:
     """Every node, and whether it is Ready."""
     nodes = api.items(object_path("nodes", ""))
-    return {one["metadata"]["name"]: node_from_api(one).ready.ready for one in nodes}
+    return {item["metadata"]["name"]: node_from_api(item).ready.ready for item in nodes}
 
 
 def is_back(api: ApiClient, node: str) -> bool:
     """Whether the node and its control plane pods are Ready."""
     pods = map(component_summary, api.items(STATIC_PODS))
-    return readiness(api).get(node, False) and all(one["ready"] for one in pods if one["node"] == node)
+    return readiness(api).get(node, False) and all(item["ready"] for item in pods if item["node"] == node)
 
 
-def began(one: Mapping[str, Any]) -> datetime:
+def began(item: Mapping[str, Any]) -> datetime:
     """Return the start time of a running pod's container (pure)."""
-    text = one["status"]["containerStatuses"][0]["state"]["running"]["startedAt"]
+    text = item["status"]["containerStatuses"][0]["state"]["running"]["startedAt"]
     return datetime.fromisoformat(text.replace("Z", "+00:00"))
 
 

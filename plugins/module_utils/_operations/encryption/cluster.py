@@ -80,7 +80,7 @@ def counted(api: ApiClient) -> dict[str, int]:
 def stored_secrets() -> Iterator[tuple[str, str]]:
     """NAMESPACE/NAME and key of every Secret, from the etcd that this node's API server uses."""
     flags = own_etcd.api_server()
-    overrides = [one.partition("#") for one in flags.argument("etcd-servers-overrides").split(",")]
+    overrides = [override.partition("#") for override in flags.argument("etcd-servers-overrides").split(",")]
     own = next((servers.split(";") for resource, __, servers in overrides if resource == "/secrets"), None)
     identity = [flags.argument(f"etcd-{name}") for name in ("cafile", "certfile", "keyfile")]
     etcd = first_answer([Gateway(url, *identity) for url in own or flags.argument("etcd-servers").split(",")])[0]

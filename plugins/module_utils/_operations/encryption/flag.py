@@ -55,7 +55,7 @@ def configured(text: str) -> str:
     try:
         document: Any = simple_yaml.parse(text)
         given = (document.get("apiServer") or {}).get("extraArgs") or []
-        flags = given if isinstance(given, dict) else {one["name"]: one["value"] for one in given}
+        flags = given if isinstance(given, dict) else {argument["name"]: argument["value"] for argument in given}
     except _NOT_AS_EXPECTED as error:
         raise _unknown_layout("the kubeadm-config ConfigMap") from error
     return str(flags.get(FLAG, ""))
@@ -73,7 +73,7 @@ def in_cluster_configuration(text: str) -> str:
             own["extraArgs"][FLAG] = paths.ENCRYPTION
             _insert(fields, "extraArgs", _ENTRY, at, _V1BETA3_ARGUMENT)
         else:
-            at = sum(one["name"] < FLAG for one in own.setdefault("extraArgs", []))
+            at = sum(argument["name"] < FLAG for argument in own.setdefault("extraArgs", []))
             own["extraArgs"][at:at] = simple_yaml.parse(_EXTRA_ARGUMENT)
             _insert(fields, "extraArgs", _ITEM, at, _EXTRA_ARGUMENT)
         if DIRECTORY not in [volume["mountPath"] for volume in own.setdefault("extraVolumes", [])]:

@@ -195,7 +195,7 @@ def _flannel(seen: Node) -> list[Step]:
 
 
 def _absent(addresses: Sequence[str], seen: Node) -> list[Refused]:
-    missing = [address for address in addresses if not any(_same(address, one) for one in seen.present)]
+    missing = [address for address in addresses if not any(_same(address, present) for present in seen.present)]
     if not missing:
         return []
     return [
@@ -228,7 +228,7 @@ def _other_family(address: str, seen: Node) -> list[Refused]:
 
 def _unnamed(address: str, seen: Node) -> list[str]:
     """The certificates without a SAN for the address."""
-    return [name for name, names in seen.certificates.items() if not any(_same(address, one) for one in names)]
+    return [name for name, names in seen.certificates.items() if not any(_same(address, known) for known in names)]
 
 
 def _unsigned(address: str, seen: Node) -> list[Refused]:
@@ -248,9 +248,9 @@ def _unsigned(address: str, seen: Node) -> list[Refused]:
 
 def _endpoint_goes(address: str, endpoint: str, seen: Node) -> list[Refused]:
     """Refuse if the old address is the control plane endpoint."""
-    old = [one for one in own_addresses(seen.manifests).values() if not _same(one, address)]
+    old = [known for known in own_addresses(seen.manifests).values() if not _same(known, address)]
     host = urlsplit(f"//{endpoint}").hostname or ""
-    if not old or (host and not any(_same(host, one) for one in old)):
+    if not old or (host and not any(_same(host, known) for known in old)):
         return []
     return [
         Refused(
@@ -265,12 +265,12 @@ def _endpoint_goes(address: str, endpoint: str, seen: Node) -> list[Refused]:
 def _was_own(host: str, address: str, seen: Node) -> bool:
     """Whether a kubeconfig points to an earlier address of this node. The etcd certificate lists no other node."""
     names = seen.certificates.get("etcd/peer") or seen.certificates.get("apiserver", ())
-    return any(_same(host, name) for name in names) and not any(_same(host, one) for one in (*_LOOPBACK, address))
+    return any(_same(host, name) for name in names) and not any(_same(host, known) for known in (*_LOOPBACK, address))
 
 
 def _shown(addresses: Sequence[str], steps: Sequence[Step]) -> dict[str, list[str]]:
     return {"addresses": list(addresses)} if steps else {}
 
 
-def _same(one: str, other: str) -> bool:
-    return (as_address(one) or one) == (as_address(other) or other)
+def _same(address: str, other: str) -> bool:
+    return (as_address(address) or address) == (as_address(other) or other)

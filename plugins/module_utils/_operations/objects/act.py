@@ -143,7 +143,7 @@ class Restore:
         current = current or self._current(item)
         if model.UNFINISHED not in (current["metadata"].get("annotations") or {}):
             return
-        owners = {one["uid"]: one for one in (*live.owners(original), *rules.owners(current))}
+        owners = {owner["uid"]: owner for owner in (*live.owners(original), *rules.owners(current))}
         metadata = {
             "resourceVersion": current["metadata"]["resourceVersion"],
             "annotations": {model.UNFINISHED: None},

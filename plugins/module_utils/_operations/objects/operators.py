@@ -42,7 +42,7 @@ def finished(body: Body) -> bool:
 
 def controller(body: Body) -> Body:
     """Return the reference to the object that controls this one; empty if there is none."""
-    return next((one for one in owners(body) if one.get("controller")), {})
+    return next((owner for owner in owners(body) if owner.get("controller")), {})
 
 
 def adopts(owner: Body, body: Body) -> bool:
@@ -57,7 +57,7 @@ def adopts(owner: Body, body: Body) -> bool:
 def _conditions(body: Body) -> dict[str, str]:
     found = _mapping(body.get("status")).get("conditions")
     listed = map(_mapping, found) if isinstance(found, list) else ()
-    return {str(one.get("type")).lower(): str(one.get("status")) for one in listed}
+    return {str(condition.get("type")).lower(): str(condition.get("status")) for condition in listed}
 
 
 def _mapping(value: Any) -> Body:

@@ -121,7 +121,7 @@ class Plan:
     def _leave_to_operators(self) -> None:
         """Skip custom resources that have finished, or that their controller creates. Asking for one by name wins."""
         selection, controlled = self.store.selection, []
-        for item in (one for one in self._created() if one.entry.definition in self.store.entries):
+        for item in (candidate for candidate in self._created() if candidate.entry.definition in self.store.entries):
             body = self.store.body(item.entry.key)
             if operators.has_result(body):
                 item.notes.append("it loses the result in its status, so it may run again")
@@ -131,7 +131,7 @@ class Plan:
                 _skip(item, rules.FINISHED)
             elif owner := operators.controller(body):
                 controlled.append((item, owner, bool(body["metadata"].get("finalizers"))))
-        while left := [one for one in controlled if one[0].action and self._is_left(*one)]:
+        while left := [pair for pair in controlled if pair[0].action and self._is_left(*pair)]:
             for item, owner, __ in left:
                 self._generated.add(item.entry.key)
                 _skip(item, f"it is left to its controller, {owner['kind']} {owner['name']}")
@@ -213,7 +213,7 @@ class Plan:
 
     def _taken(self, service: Body) -> list[str | int]:
         key = key_of(service)
-        return [one for one in rules.addresses(service) if self.live.allocated.get(one, key) != key]
+        return [address for address in rules.addresses(service) if self.live.allocated.get(address, key) != key]
 
     def _losses(self, body: Body) -> Iterator[str]:
         """What the restored object will not have again."""

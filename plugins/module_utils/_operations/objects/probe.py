@@ -36,13 +36,13 @@ def read_snapshot(api: ApiClient, etcd: Gateway, prefix: str, selection: Selecti
     """Write the store. prefix: that of the API server's keys in etcd."""
     resources = _resources(api)
     _refuse_unknown(api, selection, list(resources.values()))
-    kinds = {kind: [one.version, one.name, one.namespaced] for kind, one in resources.items()}
-    covered = {kind for kind, one in resources.items() if selection.covers(one)}
+    kinds = {kind: [resource.version, resource.name, resource.namespaced] for kind, resource in resources.items()}
+    covered = {kind for kind, resource in resources.items() if selection.covers(resource)}
     found = (
-        (one.name, body)
-        for kind, one in resources.items()
+        (resource.name, body)
+        for kind, resource in resources.items()
         if kind in covered or kind in SUPPORTING
-        for body in _stored(api, etcd, prefix, one, selection.namespaces if one.namespaced else ())
+        for body in _stored(api, etcd, prefix, resource, selection.namespaces if resource.namespaced else ())
     )
     store.write(path, found, selection, kinds, covered)
 
@@ -50,16 +50,20 @@ def read_snapshot(api: ApiClient, etcd: Gateway, prefix: str, selection: Selecti
 def _resources(api: ApiClient) -> dict[str, Resource]:
     """One version of each kind: the preferred one, or for a custom resource the one that needs no conversion."""
     storage = {
-        (f"{one['spec']['group']}/{version['name']}", one["spec"]["names"]["plural"])
-        for one in stored.listed(api, DEFINITIONS)
-        for version in one["spec"]["versions"]
+        (f"{definition['spec']['group']}/{version['name']}", definition["spec"]["names"]["plural"])
+        for definition in stored.listed(api, DEFINITIONS)
+        for version in definition["spec"]["versions"]
         if version["storage"]
     }
     found: dict[str, Resource] = {}
-    for one in stored.served(api):
-        kind = kind_of(one.version, one.kind)
-        if one.listed and kind not in rules.TRANSIENT and (kind not in found or (one.version, one.name) in storage):
-            found[kind] = one
+    for resource in stored.served(api):
+        kind = kind_of(resource.version, resource.kind)
+        if (
+            resource.listed
+            and kind not in rules.TRANSIENT
+            and (kind not in found or (resource.version, resource.name) in storage)
+        ):
+            found[kind] = resource
     return found
 
 
@@ -68,7 +72,7 @@ def _refuse_unknown(api: ApiClient, selection: Selection, resources: Sequence[Re
         fix = "correct restore_objects_namespaces, or use a snapshot from before the deletion"
         raise Refusal("the snapshot does not have this namespace", ", ".join(absent), fix, rule=RULE)
     for kind in selection.kinds:
-        named = [one for one in resources if is_named(one, kind)]
+        named = [resource for resource in resources if is_named(resource, kind)]
         if not named:
             fix = "correct restore_objects_kinds; docs/restore_objects.md lists the kinds that are never restored"
             raise Refusal("the snapshot has no such kind that can be restored", kind, fix, rule=RULE)
@@ -77,19 +81,21 @@ def _refuse_unknown(api: ApiClient, selection: Selection, resources: Sequence[Re
             raise Refusal("restore_objects_kinds has a kind that is not namespaced", kind, fix, rule=RULE)
 
 
-def _stored(api: ApiClient, etcd: Gateway, prefix: str, one: Resource, namespaces: Sequence[str]) -> Iterator[Body]:
+def _stored(
+    api: ApiClient, etcd: Gateway, prefix: str, resource: Resource, namespaces: Sequence[str]
+) -> Iterator[Body]:
     """Conversion webhooks are unreachable from the copy. Objects that need one are read from etcd, as they are."""
     seen = set()
     try:
-        for body in objects(api, one.version, one.name, one.kind, namespaces):
+        for body in objects(api, resource.version, resource.name, resource.kind, namespaces):
             seen.add(body["metadata"].get("uid"))
             yield body
     except KubeopsError as error:
         fix = "raise restore_objects_memory, or select other kinds with restore_objects_kinds"
-        unreadable = KubeopsError(f"the snapshot's {one.name} cannot be read", error.seen, fix)
-        if not one.custom:
+        unreadable = KubeopsError(f"the snapshot's {resource.name} cannot be read", error.seen, fix)
+        if not resource.custom:
             raise unreadable from error
-        for __, value in etcd.below(f"{prefix}/{stored.group(one.version)}/{one.name}".encode()):
+        for __, value in etcd.below(f"{prefix}/{stored.group(resource.version)}/{resource.name}".encode()):
             if not value.startswith(b"{"):  # encrypted
                 raise unreadable from error
             body = json.loads(value)
@@ -110,7 +116,9 @@ class Live:
         """Return the resources that are served in an API version, by kind."""
         if version not in self._kinds:
             served = (self.api.get(stored.root(version)) or {}).get("resources") or ()
-            self._kinds[version] = {kind_of(version, one["kind"]): one for one in served if "/" not in one["name"]}
+            self._kinds[version] = {
+                kind_of(version, resource["kind"]): resource for resource in served if "/" not in resource["name"]
+            }
         return self._kinds[version]
 
     def owner_uid(self, reference: Mapping[str, Any], namespace: str) -> str:
@@ -131,21 +139,23 @@ class Live:
         kind, __, group = key.kind.partition(".")
         if group not in self._versions:
             served = (self.api.get(f"/apis/{quote(group, safe='')}") or {}).get("versions", ())
-            self._versions[group] = [one["groupVersion"] for one in served]
-        version = next((one for one in self._versions[group] if key.kind in self.kinds(one)), "")
+            self._versions[group] = [group_version["groupVersion"] for group_version in served]
+        version = next((candidate for candidate in self._versions[group] if key.kind in self.kinds(candidate)), "")
         return bool(version and self.owner_uid({"apiVersion": version, "kind": kind, "name": key.name}, key.namespace))
 
     def owners(self, body: Body) -> list[Body]:
         """Return the references to those of its owners that exist, with their current UIDs."""
         namespace = body["metadata"].get("namespace", "")
-        found = ((one, uid) for one in rules.owners(body) if (uid := self.owner_uid(one, namespace)))
-        return [{**one, "uid": uid} for one, uid in found if uid == one["uid"] or not operators.adopts(one, body)]
+        found = ((owner, uid) for owner in rules.owners(body) if (uid := self.owner_uid(owner, namespace)))
+        return [
+            {**owner, "uid": uid} for owner, uid in found if uid == owner["uid"] or not operators.adopts(owner, body)
+        ]
 
     @cached_property
     def allocated(self) -> dict[str | int, Key]:
         """The Service that has each cluster IP and node port."""
         return {
-            address: Key(SERVICE, one["metadata"]["namespace"], one["metadata"]["name"])
-            for one in stored.listed(self.api, "/api/v1/services")
-            for address in rules.addresses(one)
+            address: Key(SERVICE, service["metadata"]["namespace"], service["metadata"]["name"])
+            for service in stored.listed(self.api, "/api/v1/services")
+            for address in rules.addresses(service)
         }

@@ -41,7 +41,11 @@ class References:
         if key.kind in (SECRET, CONFIG_MAP, DEFINITION) or (key.kind == CLAIM and body["spec"].get("volumeName")):
             return []
         found = {self.target(field, value, key) for field, value in _fields(body) if _counts(key, field)}
-        return sorted(one for one in found if one and one != key and (one.kind, one.name) not in IN_EVERY_NAMESPACE)
+        return sorted(
+            reference
+            for reference in found
+            if reference and reference != key and (reference.kind, reference.name) not in IN_EVERY_NAMESPACE
+        )
 
     def target(self, field: str, value: Any, source: Key) -> Key | None:
         """Return the object that a field of the source names; None if it is no reference."""
@@ -92,7 +96,7 @@ def _fields(body: Body) -> Iterator[tuple[str, Any]]:
         if field in NO_REFERENCES or (isinstance(value, dict) and value.get("optional") is True):
             continue
         if isinstance(value, list):
-            waiting += [(field, one) for one in value]
+            waiting += [(field, element) for element in value]
         elif isinstance(value, dict):
             waiting += value.items()
         yield field, value

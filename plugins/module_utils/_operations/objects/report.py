@@ -20,26 +20,30 @@ ROWS = 200
 
 def digest(steps: Iterable[Item]) -> str:
     """Return a hash that is equal for plans that do the same."""
-    return hashlib.sha256(json.dumps([(one.action, one.entry.key, one.notes) for one in steps]).encode()).hexdigest()
+    return hashlib.sha256(
+        json.dumps([(step.action, step.entry.key, step.notes) for step in steps]).encode()
+    ).hexdigest()
 
 
 def summary(items: Sequence[Item], new: Sequence[Key]) -> dict[str, Any]:
     """Count all objects, and list the first ones: obstacles, then actions, each with its notes."""
-    listed = [one for one in items if one.action or one.notes]
-    listed.sort(key=lambda one: (not one.obstacle, not one.action, not one.notes, one.entry.key))
-    rows = [(str(one.entry.key), one.state, one.action, "; ".join(one.notes), one.obstacle) for one in listed[:ROWS]]
+    listed = [item for item in items if item.action or item.notes]
+    listed.sort(key=lambda item: (not item.obstacle, not item.action, not item.notes, item.entry.key))
+    rows = [
+        (str(item.entry.key), item.state, item.action, "; ".join(item.notes), item.obstacle) for item in listed[:ROWS]
+    ]
     rows += [(str(key), NEW, "", "", "") for key in new[: ROWS - len(rows)]]
     return {
         "objects": [dict(zip(("name", "state", "action", "note", "obstacle"), row)) for row in rows],
         "unlisted": len(listed) + len(new) - len(rows),
-        "states": dict(Counter([*(one.state for one in items), *(NEW for __ in new)])),
-        "actions": dict(Counter(one.action for one in items if one.action)),
+        "states": dict(Counter([*(item.state for item in items), *(NEW for __ in new)])),
+        "actions": dict(Counter(item.action for item in items if item.action)),
     }
 
 
 def refuse_obstacles(summarized: Mapping[str, Any]) -> None:
     """Raise Refusal if an object of the summary cannot be restored."""
-    if found := [f"{one['name']} ({one['obstacle']})" for one in summarized["objects"] if one["obstacle"]]:
+    if found := [f"{item['name']} ({item['obstacle']})" for item in summarized["objects"] if item["obstacle"]]:
         fix = "remove the cause, or leave these objects out of the selection (docs/restore_objects.md)"
         raise Refusal(
             "some objects cannot be restored, so nothing was changed", some(found), fix, rule="objects.blocked"

@@ -73,7 +73,7 @@ def owners(body: Body) -> list[Body]:
 
 def replaceable(body: Body) -> bool:
     """Whether its controller may delete the restored object to create its own, as CloudNativePG does with Services."""
-    return key_of(body).kind not in (CLAIM, VOLUME, SECRET) and any(one.get("controller") for one in owners(body))
+    return key_of(body).kind not in (CLAIM, VOLUME, SECRET) and any(owner.get("controller") for owner in owners(body))
 
 
 def terminating(body: Body) -> bool:
@@ -89,14 +89,14 @@ def retained(volume: Body) -> bool:
 def managers(body: Body) -> list[Body]:
     """Return the field managers to restore. Without them, the next server-side apply would report conflicts."""
     found = body["metadata"].get("managedFields") or ()
-    return list(found) if any(one["operation"] == "Apply" for one in found) else []
+    return list(found) if any(entry["operation"] == "Apply" for entry in found) else []
 
 
 def generated(body: Body, service: Body) -> bool:
     """Whether Kubernetes or a controller maintains the object. service: the Service with the same name, if any."""
     key, labels = key_of(body), body["metadata"].get("labels") or {}
     return (
-        any((key.kind in GENERATED and one.get("controller")) or one["kind"] == POD for one in owners(body))
+        any((key.kind in GENERATED and owner.get("controller")) or owner["kind"] == POD for owner in owners(body))
         or (key.kind, key.name) == ("ConfigMap", "kube-root-ca.crt")
         or (key.kind == "Endpoints" and bool(service.get("spec", {}).get("selector")))
         or "endpoints.kubernetes.io/managed-by" in labels
@@ -112,7 +112,11 @@ def obsolete(body: Body) -> str:
         return "it was being deleted when the snapshot was taken"
     if kind == VOLUME and body["spec"].get("claimRef") and not retained(body):
         return "its reclaim policy deleted its storage"
-    met = {one["type"] for one in status.get("conditions") or () if one["status"] == "True"} if kind == JOB else set()
+    met = (
+        {condition["type"] for condition in status.get("conditions") or () if condition["status"] == "True"}
+        if kind == JOB
+        else set()
+    )
     if met & {"Complete", "Failed"} or (kind == POD and status.get("phase") in ("Succeeded", "Failed")):
         return FINISHED
     return ""
@@ -155,14 +159,14 @@ def addresses(service: Body) -> list[str | int]:
     """Return a Service's cluster IPs and node ports."""
     spec = service["spec"]
     ports = [spec.get("healthCheckNodePort"), *(port.get("nodePort") for port in spec.get("ports") or ())]
-    return [one for one in (*(spec.get("clusterIPs") or ()), *ports) if one and one != "None"]
+    return [address for address in (*(spec.get("clusterIPs") or ()), *ports) if address and address != "None"]
 
 
 def reallocate(service: Body, taken: Collection[str | int], live: Body | None = None) -> None:
     """Give up the taken addresses, for those of the live Service or for new ones. Cluster IPs cannot be changed."""
     spec, current = service["spec"], (live or {}).get("spec", {})
     ports = {port.get("name"): port for port in current.get("ports") or ()}
-    both_allocated = all(one.get("clusterIP", "None") != "None" for one in (spec, current))
+    both_allocated = all(side.get("clusterIP", "None") != "None" for side in (spec, current))
     if both_allocated or any(address in taken for address in spec.get("clusterIPs") or ()):
         _take(spec, current, "clusterIP", "clusterIPs")
     if spec.get("healthCheckNodePort") in taken:

@@ -56,7 +56,7 @@ class Selection:
         return (
             (not self.namespaces or (key.name if key.kind == NAMESPACE else key.namespace) in self.namespaces)
             and (not self.names or any(fnmatchcase(key.name, pattern) for pattern in self.names))
-            and all(one.met(body["metadata"].get("labels") or {}) for one in requirements(self.labels))
+            and all(requirement.met(body["metadata"].get("labels") or {}) for requirement in requirements(self.labels))
         )
 
 

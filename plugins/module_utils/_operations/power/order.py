@@ -66,8 +66,8 @@ def parse(item: Mapping[str, Any]) -> Pod:
     metadata, spec = item["metadata"], item["spec"]
     volumes = spec.get("volumes", ())
     host_paths = [volume["hostPath"]["path"] for volume in volumes if "hostPath" in volume]
-    sidecars = [one for one in spec.get("initContainers", ()) if one.get("restartPolicy") == "Always"]
-    hooks = {one["name"]: _hook(one, item) for one in (*spec["containers"], *sidecars)}
+    sidecars = [container for container in spec.get("initContainers", ()) if container.get("restartPolicy") == "Always"]
+    hooks = {container["name"]: _hook(container, item) for container in (*spec["containers"], *sidecars)}
     daemon = any(owner["kind"] == "DaemonSet" for owner in metadata.get("ownerReferences", ()))
     return Pod(
         namespace=metadata["namespace"],
@@ -82,7 +82,7 @@ def parse(item: Mapping[str, Any]) -> Pod:
         driver=any(path.rstrip("/").endswith("/plugins_registry") for path in host_paths),
         restarts=spec.get("restartPolicy", "Always") == "Always",
         grace=spec.get("terminationGracePeriodSeconds", UNKNOWN_GRACE_SECONDS),
-        sidecars=[one["name"] for one in sidecars],
+        sidecars=[sidecar["name"] for sidecar in sidecars],
         hooks={name: hook for name, hook in hooks.items() if hook},
         serves=_serves(metadata.get("labels", {}), host_paths, daemon=daemon),
     )
@@ -144,7 +144,7 @@ def not_back(items: Iterable[Mapping[str, Any]], running: Collection[str]) -> li
 
     def current(item: Mapping[str, Any]) -> bool:
         statuses = item["status"].get("containerStatuses", ())
-        return all(one.get("containerID", "").rpartition("/")[2] in running for one in statuses)
+        return all(container.get("containerID", "").rpartition("/")[2] in running for container in statuses)
 
     wanted = (item for item in items if "deletionTimestamp" not in item["metadata"])
     return [parse(item) for item in wanted if not (api_object.is_ready(item) and current(item))]

@@ -75,11 +75,11 @@ def running(runtime: cri.Client) -> list[Running]:
     """The kubelet's pods that have a running container."""
     known = {(pod.namespace, pod.name): pod for pod in recorded()}
     ready_last = sorted(runtime.sandboxes(), key=lambda sandbox: sandbox.ready)
-    sandboxes = {(one.namespace, one.name): one for one in ready_last if one.uid}
+    sandboxes = {(sandbox.namespace, sandbox.name): sandbox for sandbox in ready_last if sandbox.uid}
     containers: dict[tuple[str, str], list[cri.Container]] = {}
-    for one in runtime.containers():
-        if one.running and (one.namespace, one.pod) in sandboxes:
-            containers.setdefault((one.namespace, one.pod), []).append(one)
+    for container in runtime.containers():
+        if container.running and (container.namespace, container.pod) in sandboxes:
+            containers.setdefault((container.namespace, container.pod), []).append(container)
     return [Running(known.get(key) or Pod(*key), sandboxes[key], found) for key, found in containers.items()]
 
 
@@ -94,8 +94,15 @@ def _stop_pod(runtime: cri.Client, longest: int, found: Running) -> list[str]:
     grace = pod.grace if longest < 0 or found.sandbox.source == "file" else min(pod.grace, longest)
     stop_one = partial(_stop_container, runtime, pod, clock.monotonic() + grace)
     with ThreadPoolExecutor(len(found.containers)) as pool:
-        results = list(pool.map(stop_one, [one for one in found.containers if one.name not in pod.sidecars]))
-    results += [stop_one(one) for name in reversed(pod.sidecars) for one in found.containers if one.name == name]
+        results = list(
+            pool.map(stop_one, [container for container in found.containers if container.name not in pod.sidecars])
+        )
+    results += [
+        stop_one(container)
+        for name in reversed(pod.sidecars)
+        for container in found.containers
+        if container.name == name
+    ]
     return [text for warnings in results for text in warnings]
 
 
@@ -127,7 +134,7 @@ def _run_hook(runtime: cri.Client, container: cri.Container, hook: Mapping[str, 
 def unused_volumes(runtime: cri.Client) -> list[str]:
     """Mount points of the stopped pods' volumes. The kubelet mounts them again before it starts a pod."""
     mounted = mounts.points(mount_table.read())
-    return order.volumes_to_unmount(mounted, {one.sandbox.uid for one in running(runtime)})
+    return order.volumes_to_unmount(mounted, {pod.sandbox.uid for pod in running(runtime)})
 
 
 def unmount(runner: Runner, path: str) -> list[str]:

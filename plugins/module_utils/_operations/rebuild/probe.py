@@ -65,7 +65,9 @@ def described(directory: str, cluster_name: str) -> dict[str, Any]:
 
 def _responding(old: Sequence[Mapping[str, Any]]) -> list[str]:
     peers = reachability.probe_reachability(old, (), (), TIMEOUT_SECONDS)["peers"]
-    return [f"{one['host']} at {one['address']}:{one['port']}" for one in peers if one["result"] == reachability.OPEN]
+    return [
+        f"{peer['host']} at {peer['address']}:{peer['port']}" for peer in peers if peer["result"] == reachability.OPEN
+    ]
 
 
 def _served(url: str) -> dict[str, Any]:

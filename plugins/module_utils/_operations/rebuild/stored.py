@@ -63,7 +63,7 @@ def node_objects(values: Mapping[bytes, bytes]) -> dict[str, Node]:
     found = {key[len(NODES) :].decode(): _object(value) for key, value in values.items() if key.startswith(NODES)}
     return {
         name: Node(
-            [one.decode() for one in grpc.repeated(grpc.field(node, _SPEC), _POD_CIDRS)],
+            [cidr.decode() for cidr in grpc.repeated(grpc.field(node, _SPEC), _POD_CIDRS)],
             *(dict(_pairs(grpc.field(node, _METADATA), number)) for number in (_LABELS, _ANNOTATIONS)),
         )
         for name, node in found.items()
@@ -88,4 +88,4 @@ def _object(value: bytes) -> bytes:
 
 
 def _pairs(message: bytes, number: int) -> list[tuple[str, str]]:
-    return [(grpc.field(one, 1).decode(), grpc.field(one, 2).decode()) for one in grpc.repeated(message, number)]
+    return [(grpc.field(entry, 1).decode(), grpc.field(entry, 2).decode()) for entry in grpc.repeated(message, number)]

@@ -82,8 +82,8 @@ def create(runner: Runner, room: Path, kubeadm: str, images: Mapping[str, str], 
         argv = [kubeadm, "init", "phase", *phase.split(), f"--config={settings}", *where]
         dry_run.run(runner, argv, str(scratch), 120)
     containers = {name: pod.read((scratch / f"{name}.yaml").read_text(encoding="utf-8")) for name in copy.PROGRAMS}
-    for name, one in containers.items():
-        copy.copy_files(one, room / name)
+    for name, container in containers.items():
+        copy.copy_files(container, room / name)
     config_file = str(scratch / "super-admin.conf")
     identity = kubeconfig.identity(files.read_text(config_file) or "", config_file)
     files.write_atomic(str(room / copy.IDENTITY), identity.pem, mode=0o600)

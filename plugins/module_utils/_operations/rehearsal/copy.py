@@ -102,7 +102,7 @@ class Copy:
                 f"there is no copy of a control plane in {directory}", fix="create one with state=present"
             )
         read = json.loads(text)
-        found = [Finding(**{**one, "hosts": tuple(one["hosts"])}) for one in read.pop("findings")]
+        found = [Finding(**{**finding, "hosts": tuple(finding["hosts"])}) for finding in read.pop("findings")]
         return cls(**read, findings=found)
 
     def opening(self, encryption_file: str, directory: Path) -> Copy:
@@ -138,14 +138,14 @@ def make(request: Request, runner: Runner) -> Copy:
         require_room(str(directory), 0)
         kinds = stored.names(stored.served(api))
         containers = {name: pod.read(text) for name, text in _manifests(request, runner, live).items()}
-        images = {name: one.image for name, one in containers.items()}
+        images = {name: container.image for name, container in containers.items()}
         external = ETCD not in containers
         if external:
             images[ETCD] = etcd_image(runner, request.kubeadm, images[API_SERVER])
             containers[ETCD] = pod.Container(images[ETCD], PLAIN_ETCD)
-        for name, one in containers.items():
-            copy_files(one, directory / name)
-            copy_programs(runner, one.image, name, directory / name / "bin")
+        for name, container in containers.items():
+            copy_files(container, directory / name)
+            copy_programs(runner, container.image, name, directory / name / "bin")
         _refuse_kms(containers[API_SERVER], directory / API_SERVER)
         _copy_identity(directory)
         flags = containers[API_SERVER].flags
@@ -292,7 +292,7 @@ def member_findings(
 ) -> list[Finding]:
     """Return the findings against an upgrade to these image tags. stored_members: from the database, by ID."""
     members = gateway.members()
-    versions = {one.member.name: one.version for one in gateway.statuses(members)}
+    versions = {status.member.name: status.version for status in gateway.statuses(members)}
     return [
         *upgrade.etcd_findings(versions, tags[ETCD], tags[API_SERVER], external=external),
         *upgrade.returning({member.id: member.name for member in members}, stored_members),

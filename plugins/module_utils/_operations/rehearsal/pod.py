@@ -55,11 +55,11 @@ def read(manifest: str) -> Container:
     """The first container of a pod."""
     document: Any = simple_yaml.parse(manifest)
     spec = document["spec"]
-    one = spec["containers"][0]
-    volumes = {each["name"]: (each.get("hostPath") or {}).get("path", "") for each in spec.get("volumes") or []}
-    mounts = {each["mountPath"]: volumes.get(each["name"], "") for each in one.get("volumeMounts") or []}
-    command = [*(one.get("command") or []), *(one.get("args") or [])]
-    return Container(one["image"], tuple(command[1:]), {inside: path for inside, path in mounts.items() if path})
+    container = spec["containers"][0]
+    volumes = {volume["name"]: (volume.get("hostPath") or {}).get("path", "") for volume in spec.get("volumes") or []}
+    mounts = {mount["mountPath"]: volumes.get(mount["name"], "") for mount in container.get("volumeMounts") or []}
+    command = [*(container.get("command") or []), *(container.get("args") or [])]
+    return Container(container["image"], tuple(command[1:]), {inside: path for inside, path in mounts.items() if path})
 
 
 def value(flags: Iterable[str], name: str) -> str:
@@ -78,7 +78,7 @@ def _without(flags: Iterable[str], name: str, item: str) -> Iterator[str]:
             yield flag
         elif item:
             listed = flag.partition("=")[2].split(",")
-            left = [each for each in listed if not f"{each.partition('=')[0]}/".startswith(f"{item}/")]
+            left = [entry for entry in listed if not f"{entry.partition('=')[0]}/".startswith(f"{item}/")]
             if left:
                 yield f"--{name}={','.join(left)}"
 
@@ -90,8 +90,8 @@ def _is(flag: str, name: str) -> bool:
 def addresses(containers: Sequence[Container]) -> list[str]:
     """Return the addresses that the containers listen on, except loopback and wildcard addresses."""
     found: dict[str, None] = {}
-    for one in containers:
-        for text in ",".join(one.value(name) for name in ADDRESSES).split(","):
+    for container in containers:
+        for text in ",".join(container.value(name) for name in ADDRESSES).split(","):
             host = (urlsplit(text).hostname or "") if "//" in text else text
             address = as_address(host)
             if address and not (address.is_loopback or address.is_unspecified):

@@ -62,28 +62,31 @@ def served(api: ApiClient) -> list[Resource]:
     (apiextensions-apiserver) and apiservice-registration-controller (kube-aggregator) wait for discovery.
     """
     definitions = api.items("/apis/apiextensions.k8s.io/v1/customresourcedefinitions")
-    custom = {(one["spec"]["group"], one["spec"]["names"]["plural"]) for one in definitions}
+    custom = {(definition["spec"]["group"], definition["spec"]["names"]["plural"]) for definition in definitions}
     others = {
-        f"{one['spec'].get('group', '')}/{one['spec']['version']}"
-        for one in api.items("/apis/apiregistration.k8s.io/v1/apiservices")
-        if one["spec"].get("service")
+        f"{api_service['spec'].get('group', '')}/{api_service['spec']['version']}"
+        for api_service in api.items("/apis/apiregistration.k8s.io/v1/apiservices")
+        if api_service["spec"].get("service")
     }
     groups = (api.get("/apis") or {}).get("groups") or []
-    versions = ["v1", *(each["groupVersion"] for one in groups for each in one["versions"])]
+    versions = [
+        "v1",
+        *(group_version["groupVersion"] for api_group in groups for group_version in api_group["versions"]),
+    ]
     return [
         Resource(
             version,
-            one["name"],
-            one["kind"],
-            "list" in one["verbs"],
-            (group(version), one["name"]) in custom,
-            bool(one.get("namespaced")),
-            tuple(one.get("shortNames") or ()),
+            resource["name"],
+            resource["kind"],
+            "list" in resource["verbs"],
+            (group(version), resource["name"]) in custom,
+            bool(resource.get("namespaced")),
+            tuple(resource.get("shortNames") or ()),
         )
         for version in versions
         if version not in others
-        for one in (api.get(root(version)) or {}).get("resources") or []
-        if "/" not in one["name"]
+        for resource in (api.get(root(version)) or {}).get("resources") or []
+        if "/" not in resource["name"]
     ]
 
 
@@ -128,12 +131,12 @@ def of_value(value: bytes) -> tuple[str, str]:
 def dropped(stored: Iterable[Stored], before: Iterable[str], after: Iterable[Resource]) -> list[Stored]:
     """Return the stored kinds that the new API server no longer serves (pure). before: from names()."""
     left = set(before) - set(names(after))
-    return [one for one in stored if _name(one.version, one.kind) in left]
+    return [stored_kind for stored_kind in stored if _name(stored_kind.version, stored_kind.kind) in left]
 
 
 def names(resources: Iterable[Resource]) -> list[str]:
     """Kinds with their groups, without their versions (pure)."""
-    return sorted({_name(one.version, one.kind) for one in resources})
+    return sorted({_name(resource.version, resource.kind) for resource in resources})
 
 
 def _name(version: str, kind: str) -> str:
@@ -151,13 +154,13 @@ def unreadable(api: ApiClient, resources: Iterable[Resource]) -> tuple[int, dict
     Custom resources are skipped: they have their own versions, and their conversion webhooks are unreachable.
     """
     objects, errors, seen = 0, {}, set()
-    for one in resources:
-        name = f"{one.name}.{group(one.version)}".rstrip(".")
-        if not one.listed or one.custom or name in seen:
+    for resource in resources:
+        name = f"{resource.name}.{group(resource.version)}".rstrip(".")
+        if not resource.listed or resource.custom or name in seen:
             continue
         seen.add(name)
         try:
-            objects += count(api, one)
+            objects += count(api, resource)
         except KubeopsError as error:
             errors[name] = error.seen
     return objects, errors

@@ -99,7 +99,7 @@ class Trial:
             ):
                 raise KubeopsError(
                     "the temporary control plane does not start with this snapshot",
-                    seen="; ".join(one.message for one in self.findings),
+                    seen="; ".join(finding.message for finding in self.findings),
                     fix="raise its memory limit, or use another snapshot",
                 )
             yield self._api, self._etcd
@@ -186,8 +186,8 @@ class Trial:
                     fix="run again when the host is under less load",
                 )
             left = tuple(flags)
-            for one in found:
-                left = pod.without(left, one.flag, one.item)
+            for rejection in found:
+                left = pod.without(left, rejection.flag, rejection.item)
             if not ended or left == tuple(flags):
                 how = "does not start" if ended else f"is not ready after {START_SECONDS:g} s"
                 self._find("start", f"{name} {how}: {refused.last_errors(output)}", START_FIX)
@@ -203,8 +203,8 @@ class Trial:
 
     def _blame(self, name: str, found: Sequence[refused.Refused], level: str) -> None:
         ignored = ", and is ignored" if level == WARNING else ", so it would not start"
-        for one in (one for one in found if one.flag not in OURS):
-            self._find(one.rule, f"{name}: {one.why}{ignored}", FIXES[one.rule], level)
+        for rejection in (rejection for rejection in found if rejection.flag not in OURS):
+            self._find(rejection.rule, f"{name}: {rejection.why}{ignored}", FIXES[rejection.rule], level)
 
     def _find(self, rule: str, message: str, fix: str, level: str = ERROR) -> None:
         finding = Finding(f"{RULE}.{rule}", level, message, fix)
@@ -255,11 +255,9 @@ class Trial:
         """Read every object through the API server; returns their count."""
         resources = stored.served(self._api)
         prefix = pod.value(self.copy.api_server, "etcd-prefix") or stored.PREFIX
-        for one in stored.dropped(stored.kinds(self._etcd, prefix), self.copy.kinds, resources):
-            what = (
-                f"etcd stores {one.kind} objects in {one.version} ({one.key}), which {self.copy.version} does not serve"
-            )
-            self._find("stored_apis", what, STORED_FIX)
+        for dropped in stored.dropped(stored.kinds(self._etcd, prefix), self.copy.kinds, resources):
+            what = f"etcd stores {dropped.kind} objects in {dropped.version} ({dropped.key})"
+            self._find("stored_apis", f"{what}, which {self.copy.version} does not serve", STORED_FIX)
         objects, errors = stored.unreadable(self._api, resources)
         for name, seen in errors.items():
             self._find("stored_apis", f"{self.copy.version} cannot read {name}: {seen}", STORED_FIX)

@@ -41,12 +41,13 @@ def returning(members: Mapping[str, str], stored: Mapping[str, str]) -> Iterator
 
     members: names by decimal ID, from the member list. stored: names by hexadecimal ID, from the database.
     """
-    known = {int(one) for one in members}
-    for one, name in sorted(stored.items()):
-        if int(one, 16) not in known:
+    known = {int(member_id) for member_id in members}
+    for member_id, name in sorted(stored.items()):
+        if int(member_id, 16) not in known:
+            member = name or member_id
             yield Finding(
                 f"{RULE}.members",
                 ERROR,
-                f"the removed member {name or one} would reappear after the etcd upgrade, and count towards quorum",
+                f"the removed member {member} would reappear after the etcd upgrade, and count towards quorum",
                 "upgrade etcd to the newest 3.5 first (docs/upgrades.md)",
             )

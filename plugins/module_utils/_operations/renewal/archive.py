@@ -30,16 +30,16 @@ def targets(found: Sequence[Found], names: Sequence[str] = ()) -> list[str]:
     kubelet.conf is excluded: it belongs to the kubelet, and may embed a certificate that expired long ago.
     names: if not empty, only these certificates and their keys.
     """
-    named = [each for each in found if each.entry.name in names or not names]
-    known = {path for each in named for path in (each.entry.path, each.entry.key_path)}
+    named = [leaf for leaf in found if leaf.entry.name in names or not names]
+    known = {path for leaf in named for path in (leaf.entry.path, leaf.entry.key_path)}
     if not names:
-        known |= {path for each in found for path in (each.ca_path, each.ca_key_path)} | {*SERVICE_ACCOUNTS}
+        known |= {path for leaf in found for path in (leaf.ca_path, leaf.ca_key_path)} | {*SERVICE_ACCOUNTS}
     return sorted(known - {""})
 
 
 def absent(saved: Mapping[str, bytes], found: Sequence[Found], names: Sequence[str]) -> list[str]:
     """Return a message for each of these names that the archive lacks."""
-    paths = [each.entry.path for each in found if each.entry.name in names]
+    paths = [leaf.entry.path for leaf in found if leaf.entry.name in names]
     return [f"{path} is not in the archive" for path in paths if path not in saved]
 
 
@@ -57,7 +57,7 @@ def unfit(
     found: what the node has now; a CA that is missing or unreadable there forbids nothing.
     present: the service accounts' keys of the node, by path. node_name: empty where the node does not know it.
     """
-    authorities = {each.ca_path: each.ca_cert for each in found if each.ca_path in saved}
+    authorities = {leaf.ca_path: leaf.ca_cert for leaf in found if leaf.ca_path in saved}
     other = [
         f"{path}: the node's CA has changed since the backup"
         for path, present in authorities.items()
@@ -69,16 +69,16 @@ def unfit(
         if saved.get(path, content) != content
     ]
     return [*other, *replaced, *_keyed(saved, changing, found)] + [
-        f"{each.entry.path}: {why}"
-        for each in found
-        if each.entry.path in saved and {each.entry.path, each.entry.key_path}.intersection(changing)
-        for why in _problems(each, saved, node_name, now)
+        f"{leaf.entry.path}: {why}"
+        for leaf in found
+        if leaf.entry.path in saved and {leaf.entry.path, leaf.entry.key_path}.intersection(changing)
+        for why in _problems(leaf, saved, node_name, now)
     ]
 
 
 def _keyed(saved: Mapping[str, bytes], changing: Collection[str], found: Sequence[Found]) -> list[str]:
     """CA keys that do not match their certificates."""
-    pairs = {each.ca_key_path: each.ca_path for each in found if each.ca_key_path in saved and each.ca_path in saved}
+    pairs = {leaf.ca_key_path: leaf.ca_path for leaf in found if leaf.ca_key_path in saved and leaf.ca_path in saved}
     return [
         f"{key}: {why}"
         for key, path in pairs.items()
@@ -131,6 +131,6 @@ def _foreign(entry: expected_certificates.Entry, certificate: Certificate, node_
 
 def _known(pem: bytes | None) -> frozenset[str]:
     try:
-        return frozenset(one.fingerprint for one in load.certificates(pem or b""))
+        return frozenset(certificate.fingerprint for certificate in load.certificates(pem or b""))
     except Unreadable:
         return frozenset()

@@ -39,14 +39,14 @@ def pending_csr(name: str) -> str:
 
 def external(found: Sequence[Found]) -> list[Found]:
     """Return those whose CA has no key here."""
-    return [each for each in found if each.ca_key is None]
+    return [leaf for leaf in found if leaf.ca_key is None]
 
 
 def plan_requests(found: Sequence[Found], requested: renewal.RenewalRequest, now: datetime) -> Plan:
     """Plan the CSRs, each with its reason. Certificates whose CA key is on this node are left to cert_renew."""
     here = external(found)
     reasons = renewal.due(here, requested, now)
-    refusals = [refusal for each in here if each.entry.name in reasons for refusal in renewal.unusable(each)]
+    refusals = [refusal for leaf in here if leaf.entry.name in reasons for refusal in renewal.unusable(leaf)]
     steps = tuple(Step(REQUEST, name, reason) for name, reason in reasons.items())
     warnings = renewal.ending_first(here, requested, now)
     return Plan(steps, (*renewal.unknown(found, requested), *refusals), warnings=warnings)
@@ -86,7 +86,7 @@ def clean(answer: str) -> bytes:
 
 def plan_install(found: Sequence[Found], signed: Mapping[str, bytes], now: datetime, least: timedelta) -> Plan:
     """Plan the installation; one certificate that does not match its CSR blocks all of them."""
-    known = {each.entry.name: each for each in external(found)}
+    known = {leaf.entry.name: leaf for leaf in external(found)}
     steps, refusals = [], []
     for name, answer in signed.items():
         if name not in known:
@@ -150,12 +150,12 @@ def _refused(name: str, why: str) -> Refused:
     return Refused("certificate_not_as_asked", f"{name}: {why}", "", fix)
 
 
-def _same(one: issue.Leaf, other: issue.Leaf) -> bool:
+def _same(leaf: issue.Leaf, other: issue.Leaf) -> bool:
     pairs = zip(
-        (one.organizations, one.dns_names, one.ip_addresses, one.usages),
+        (leaf.organizations, leaf.dns_names, leaf.ip_addresses, leaf.usages),
         (other.organizations, other.dns_names, other.ip_addresses, other.usages),
     )
-    return one.common_name == other.common_name and all(set(left) == set(right) for left, right in pairs)
+    return leaf.common_name == other.common_name and all(set(left) == set(right) for left, right in pairs)
 
 
 def install(found: Found, answer: bytes) -> None:

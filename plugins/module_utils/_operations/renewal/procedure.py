@@ -50,14 +50,14 @@ def ensure(runner: Runner, params: dict[str, Any], *, check_mode: bool = False) 
 def _written(observed: renew.Observed, planned: Plan) -> list[str]:
     """The paths of the certificates and keys that the plan writes."""
     names = _names(observed, planned)
-    entries = [each.entry for each in observed.found if each.entry.name in names]
+    entries = [leaf.entry for leaf in observed.found if leaf.entry.name in names]
     return [path for entry in entries for path in (entry.path, entry.key_path) if path]
 
 
 def _names(observed: renew.Observed, planned: Plan) -> set[str]:
     """The certificates that the plan writes. A renewal has their names, a restore their paths."""
     targets = {step.target for step in planned.steps}
-    return {each.entry.name for each in observed.found if targets & {each.entry.name, each.entry.path}}
+    return {leaf.entry.name for leaf in observed.found if targets & {leaf.entry.name, leaf.entry.path}}
 
 
 def _plan(observed: renew.Observed, params: dict[str, Any], valid_for: timedelta) -> Plan:

@@ -67,7 +67,7 @@ def observe(runner: Runner, kubeconfigs: Sequence[str] = ()) -> Observed:
 
 def named(observed: Observed, names: Sequence[str], kubeconfigs: Sequence[str] = ()) -> dict[str, bool]:
     """Whether each of these names and kubeconfigs is on this node; another control plane may have the others."""
-    here = {each.entry.name for each in observed.found if each.certificate is not None}
+    here = {leaf.entry.name for leaf in observed.found if leaf.certificate is not None}
     return {**{name: name in here for name in names}, **{path: Path(path).exists() for path in kubeconfigs}}
 
 
@@ -100,10 +100,10 @@ def _require_complete(layout: expected_certificates.Layout) -> None:
 def renew(found: Sequence[Found], planned: Plan, valid_for: timedelta) -> None:
     """Issue and write what the plan names: same subject and names, new key, one file after the other."""
     due = {step.target for step in planned.steps if step.action == RENEW}
-    chosen = [each for each in found if each.entry.name in due]
+    chosen = [leaf for leaf in found if leaf.entry.name in due]
     with ThreadPoolExecutor() as pool:  # an RSA key takes up to a second
-        for each, pair in zip(chosen, pool.map(lambda one: _issue(one, valid_for, clock.now()), chosen)):
-            write(each.entry, *pair)
+        for leaf, pair in zip(chosen, pool.map(lambda due_leaf: _issue(due_leaf, valid_for, clock.now()), chosen)):
+            write(leaf.entry, *pair)
 
 
 def require_spare(steps: Sequence[Step], expired: Sequence[str] = (), fix: str = RECOVER) -> None:
@@ -148,7 +148,7 @@ def wait_until_served(found: Sequence[Found], timeout: float, at_once: str = AT_
 
     at_once: what to do if the whole cluster is down.
     """
-    ports = [(each.entry, endpoint) for each in found for endpoint in each.entry.endpoints]
+    ports = [(leaf.entry, endpoint) for leaf in found for endpoint in leaf.entry.endpoints]
     deadline = clock.monotonic() + timeout
     return [_wait_until_served(entry, endpoint, deadline, at_once) for entry, endpoint in ports]
 

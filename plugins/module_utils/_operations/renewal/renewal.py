@@ -97,8 +97,8 @@ def plan(found: Sequence[Found], components: Mapping[str, Container], requested:
     restarted too, which completes an interrupted run.
     """
     reasons = due(found, requested, now)
-    named = [each for each in found if each.entry.name in reasons]
-    refusals = [refusal for each in named for refusal in unusable(each) or _unsignable(each, now)]
+    named = [leaf for leaf in found if leaf.entry.name in reasons]
+    refusals = [refusal for leaf in named for refusal in unusable(leaf) or _unsignable(leaf, now)]
     steps = [Step(RENEW, name, reason) for name, reason in reasons.items()]
     steps += restarts(found, components, reasons.keys())
     warnings = (*ending_first(found, requested, now), *passed_over(found))
@@ -107,8 +107,8 @@ def plan(found: Sequence[Found], components: Mapping[str, Container], requested:
 
 def due(found: Sequence[Found], requested: RenewalRequest, now: datetime) -> dict[str, str]:
     """Return the reason for each certificate that is due, by name."""
-    chosen = [each for each in found if not requested.names or each.entry.name in requested.names]
-    reasons = {each.entry.name: _why(each, requested, now) for each in chosen}
+    chosen = [leaf for leaf in found if not requested.names or leaf.entry.name in requested.names]
+    reasons = {leaf.entry.name: _why(leaf, requested, now) for leaf in chosen}
     return {name: reason for name, reason in reasons.items() if reason}
 
 
@@ -150,7 +150,7 @@ def key_defect(found: Found) -> str:
 
 def ending_first(found: Sequence[Found], requested: RenewalRequest, now: datetime) -> tuple[str, ...]:
     """Return a warning for each CA that expires within renew_before."""
-    ends = {each.entry.authority: _end_of_ca(each) for each in found}
+    ends = {leaf.entry.authority: _end_of_ca(leaf) for leaf in found}
     return tuple(
         f"The CA {name} expires in {duration.describe(end - now)}, as does everything that it signs: renewal cannot "
         "help. Fix: replace the CA (playbook rotate_ca) while the cluster still works."
@@ -162,11 +162,11 @@ def ending_first(found: Sequence[Found], requested: RenewalRequest, now: datetim
 def passed_over(found: Sequence[Found]) -> tuple[str, ...]:
     """Return a warning for each additional kubeconfig that embeds no certificate."""
     return tuple(
-        f"{each.entry.path} was not renewed, because it does not embed a client certificate in kubeadm's format: it is "
+        f"{leaf.entry.path} was not renewed, because it does not embed a client certificate in kubeadm's format: it is "
         "JSON, refers to a certificate file, or uses other credentials. Fix: rewrite it in kubeadm's format, or "
         "remove it from renew_certificates_kubeconfigs."
-        for each in found
-        if each.is_owned and each.certificate == b"" and not each.defect
+        for leaf in found
+        if leaf.is_owned and leaf.certificate == b"" and not leaf.defect
     )
 
 
@@ -198,16 +198,16 @@ def restarts(found: Sequence[Found], components: Mapping[str, Container], renewe
 
 def _restart(found: Sequence[Found], name: str, container: Container, renewed: Collection[str]) -> Step | None:
     """The API server and etcd reload their certificates; a component that is down reads all files when it starts."""
-    for each in found:
-        entry = each.entry
+    for leaf in found:
+        entry = leaf.entry
         if name not in (entry.read_once if container.running else entry.readers):
             continue
         new = entry.name in renewed
         if container.running and new:
             return Step(RESTART, name, f"it reads {entry.name} only when it starts")
-        if container.running and each.modified > container.began:
+        if container.running and leaf.modified > container.began:
             return Step(RESTART, name, f"it started before {entry.name} was written")
-        if not container.running and (new or each.modified > container.began):
+        if not container.running and (new or leaf.modified > container.began):
             return Step(WAKE, name, f"it is down, and {entry.name} has changed since its last start")
     return None
 
@@ -215,9 +215,9 @@ def _restart(found: Sequence[Found], name: str, container: Container, renewed: C
 def over(found: Sequence[Found], now: datetime) -> list[str]:
     """Return the names of unusable certificates: they have expired, or have lost their key."""
     return [
-        each.entry.name
-        for each in found
-        if each.certificate and (_left(each.certificate, now) <= timedelta(0) or key_defect(each))
+        leaf.entry.name
+        for leaf in found
+        if leaf.certificate and (_left(leaf.certificate, now) <= timedelta(0) or key_defect(leaf))
     ]
 
 
@@ -256,7 +256,7 @@ def not_permitted(error: KubeopsError, ended: Sequence[str], remedy: str = RECOV
 
 def unknown(found: Sequence[Found], requested: RenewalRequest) -> list[Refused]:
     """Return a refusal for every requested name that is not a known certificate."""
-    known = [each.entry.name for each in found]
+    known = [leaf.entry.name for leaf in found]
     return [
         Refused(
             "certificate_unknown",

@@ -62,29 +62,29 @@ def write(
 ) -> None:
     """Copies come first, because kubeadm and the CAs may be among them."""
     _record_restarts(differences)
-    for one in (one for one in differences if one.remedy in (COPY, INSTALL)):
-        for path in one.source.split() if one.remedy == COPY else [one.path]:
+    for difference in (candidate for candidate in differences if candidate.remedy in (COPY, INSTALL)):
+        for path in difference.source.split() if difference.remedy == COPY else [difference.path]:
             content = zlib.decompress(base64.b64decode(copies[path]["content"]))
-            if one.remedy == INSTALL and not installed.matches(content, one.source):
+            if difference.remedy == INSTALL and not installed.matches(content, difference.source):
                 raise KubeopsError(f"the copy of {path} has the wrong checksum", fix="reinstall its package")
             _write(path, content, copies[path]["mode"] & 0o755)
-    for phase in dict.fromkeys(one.source for one in differences if one.remedy == ISSUE):
+    for phase in dict.fromkeys(repair.source for repair in differences if repair.remedy == ISSUE):
         for path, content in wanted().issued(phase).items():
             _write(path, content, 0o644 if path.endswith(".crt") else 0o600)
-    for one in differences:
-        if one.remedy == GENERATE:
-            _write(one.path, wanted().text(one.path).encode(), 0o600)
-        elif one.remedy == REMOVE:
-            _remove(Path(one.path))
-        elif one.remedy == UNSET:
-            _unset(runner, one.source)
-    _clear_starts(runner, [name for name in BALANCERS if any(one.component == name for one in differences)])
+    for difference in differences:
+        if difference.remedy == GENERATE:
+            _write(difference.path, wanted().text(difference.path).encode(), 0o600)
+        elif difference.remedy == REMOVE:
+            _remove(Path(difference.path))
+        elif difference.remedy == UNSET:
+            _unset(runner, difference.source)
+    _clear_starts(runner, [name for name in BALANCERS if any(repair.component == name for repair in differences)])
 
 
 def _record_restarts(differences: Sequence[Difference]) -> None:
     Path(paths.RUN).mkdir(mode=0o700, parents=True, exist_ok=True)
     due = {*survey.pending(), *to_restart(differences)}
-    if any(one.component in (ETCD, API_SERVER) for one in differences) and not survey.healthy(API_SERVER):
+    if any(difference.component in (ETCD, API_SERVER) for difference in differences) and not survey.healthy(API_SERVER):
         due.add(KUBELET)  # its watches are in a long back-off, and until that ends, its pods stay not Ready
     files.write_atomic(PENDING, "\n".join(sorted(due)), mode=0o600)
 
@@ -102,9 +102,13 @@ def to_restart(differences: Sequence[Difference]) -> set[str]:
 
     One that runs although its file is damaged has read that file before the damage.
     """
-    found = {one.component for one in differences if not one.damaged or one.component in (RUNTIME, KUBELET)}
-    found |= {one.component for one in differences if one.source.startswith("kubeconfig ")}
-    if any(one.path in (KEY_PLACE.cert, KEY_PLACE.key) for one in differences):
+    found = {
+        difference.component
+        for difference in differences
+        if not difference.damaged or difference.component in (RUNTIME, KUBELET)
+    }
+    found |= {difference.component for difference in differences if difference.source.startswith("kubeconfig ")}
+    if any(difference.path in (KEY_PLACE.cert, KEY_PLACE.key) for difference in differences):
         found.add(CONTROLLER_MANAGER)
     return found & {RUNTIME, KUBELET, *STATIC_PODS, *BALANCERS}
 
@@ -119,8 +123,8 @@ def _unset(runner: Runner, name: str) -> None:
 def _remove(path: Path) -> None:
     """The kubelet generates its serving certificate only if the key is missing too."""
     pair = path.is_relative_to(paths.KUBELET_PKI) and path.suffix != ".pem"
-    for one in (path.with_suffix(".crt"), path.with_suffix(".key")) if pair else (path,):
-        files.remove(str(one), backup=True)
+    for file in (path.with_suffix(".crt"), path.with_suffix(".key")) if pair else (path,):
+        files.remove(str(file), backup=True)
 
 
 def _write(path: str, content: bytes, mode: int) -> None:
@@ -134,7 +138,7 @@ def _write(path: str, content: bytes, mode: int) -> None:
 def restart(runner: Runner, group: str, repaired: Sequence[Difference]) -> list[str]:
     """Restart what is pending or still fails, and wait until it works. Returns the components."""
     began, pods, units = clock.now().timestamp(), survey.expected_pods(group), survey.units()
-    ignored = set(NEEDS) - dependents({*(one.component for one in repaired), *survey.pending()})
+    ignored = set(NEEDS) - dependents({*(difference.component for difference in repaired), *survey.pending()})
     due = {*survey.pending(), *survey.failing(runner, pods)} - ignored
     runner.run(["systemctl", "daemon-reload"], timeout=kubelet_unit.TIMEOUT_SECONDS)
     try:

@@ -20,4 +20,4 @@ def age(path: str) -> int:
 
 def dated(differences: Iterable[Difference]) -> list[Difference]:
     """The differences with their age."""
-    return [replace(one, age=age(one.path)) for one in differences]
+    return [replace(difference, age=age(difference.path)) for difference in differences]

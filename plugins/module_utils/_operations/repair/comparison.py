@@ -37,9 +37,9 @@ def compare(module: Call, content: Mapping[str, Any], load: Loader) -> dict[str,
         "installed": lambda: list(installed.changes(installed.recorded(runner, installed.cni_plugins()), names)),
         "kubeadm": lambda: _of_kubeadm(runner, content),
     }, threads=1)  # fmt: skip
-    every = ages.dated(one for part in found.values() for one in part or ())
+    every = ages.dated(difference for part in found.values() for difference in part or ())
     shown = [logs.entry(0, text)["text"] for text in errors.values()]
-    return {"differences": [one.as_dict() for one in every], "errors": shown}
+    return {"differences": [difference.as_dict() for difference in every], "errors": shown}
 
 
 def _of_kubeadm(runner: Runner, content: Mapping[str, Any]) -> list[Difference]:
@@ -56,7 +56,7 @@ def _own(
     """Of the files that this collection writes."""
     for part in parts:
         found = differences_of(part["name"], _plan(module, load(part["module"]), part["options"]))
-        yield from (one for one in found if one.component in names)
+        yield from (difference for difference in found if difference.component in names)
 
 
 def _plan(module: Call, code: Any, options: Mapping[str, Any]) -> list[Mapping[str, Any]]:
@@ -74,9 +74,9 @@ def _plan(module: Call, code: Any, options: Mapping[str, Any]) -> list[Mapping[s
 
 def differences_of(name: str, plan: Iterable[Mapping[str, Any]]) -> Iterator[Difference]:
     """The plan of one of create_cluster's steps as differences (pure)."""
-    owners = [one for one, steps in STEPS_OF.items() if name in steps]
+    owners = [owner for owner, steps in STEPS_OF.items() if name in steps]
     for step in (step for step in plan if step["action"] not in _NO_DIFFERENCE and step["reason"] != ADDS_RETRY):
-        component = next((one for one in owners if one in step["target"]), owners[0])
+        component = next((owner for owner in owners if owner in step["target"]), owners[0])
         target = f"the route to {step['target']}" if step["action"] == "replace_route" else step["target"]
         problem = f"differs from the inventory ({step['reason']})"
         yield Difference(target, problem, component, APPLY, damaged=False, source=name)

@@ -69,16 +69,16 @@ def damage(group: str, endpoint: str) -> Iterator[Difference]:
     never = policy.Threshold(timedelta(0))
     standard = policy.Standard(clock.now(), never, never, check.authorities(found))
     broken = {
-        one.entry.path: [
-            why for why in policy.judge(one, standard) if why.level == policy.BROKEN and why.id != "not_yet_valid"
+        observed.entry.path: [
+            why for why in policy.judge(observed, standard) if why.level == policy.BROKEN and why.id != "not_yet_valid"
         ]
-        for one in found
+        for observed in found
     }
     own = layout.api_server.argument("advertise-address") if layout.api_server else ""
     port = layout.api_server.argument("secure-port") if layout.api_server else ""
     servers = (endpoint, f"{own}:{port}", f"[{own}]:{port}") if endpoint and (own or not layout.api_server) else ()
     yield from judge(found, broken)
-    yield from (one for one in _wrong_servers(found, servers) if not broken[one.path])
+    yield from (difference for difference in _wrong_servers(found, servers) if not broken[difference.path])
 
 
 def _usual_path(path: str) -> str:
@@ -100,37 +100,39 @@ def _expected(entry: Entry, names: tuple[str, ...], signing_key: str) -> Entry:
 
 def judge(found: Sequence[observe.Found], broken: Mapping[str, Sequence[policy.Reason]]) -> Iterator[Difference]:
     """The files to blame for these reasons, which are by path (pure)."""
-    authorities = {one.entry.name: one for one in reversed(found) if one.entry.use == CA}
+    authorities = {observed.entry.name: observed for observed in reversed(found) if observed.entry.use == CA}
     replaced = {name for name in authorities if _signed_nothing(name, found, broken)}
-    for one in found:
-        path, authority = one.entry.path, authorities.get(one.entry.authority)
+    for observed in found:
+        path, authority = observed.entry.path, authorities.get(observed.entry.authority)
         doubtful = authority is not None and (authority.entry.name in replaced or broken[authority.entry.path])
         reasons = [why.message for why in broken[path] if not (doubtful and why.id in OF_AUTHORITY)]
-        if one.entry.name in replaced:
+        if observed.entry.name in replaced:
             reasons.append("it did not sign this node's certificates")
         if not reasons:
             continue
         if path in SHARED:
-            yield _difference(one, reasons[0], COPY)
-        elif path in PHASES and one.entry.managed_by == expected_certificates.KUBEADM:
-            difference = replace(_difference(one, reasons[0], ISSUE), source=PHASES[path])
+            yield _difference(observed, reasons[0], COPY)
+        elif path in PHASES and observed.entry.managed_by == expected_certificates.KUBEADM:
+            difference = replace(_difference(observed, reasons[0], ISSUE), source=PHASES[path])
             if authority and not doubtful and authority.key is None:
                 fix = "With an external CA, run external_ca. Otherwise copy the key from another control plane node"
                 difference = replace(difference, obstacle=f"the node lacks the key of {authority.entry.path}. {fix}")
             yield difference
-        elif path == paths.KUBELET_CONF and not (one.server and broken.get(paths.KUBELET_CLIENT)):
-            yield _difference(one, reasons[0], GENERATE)
-        elif path == KUBELET_SERVING and (not one.certificates or policy.made_by_kubelet(one.certificates)):
-            yield _difference(one, reasons[0], REMOVE)
-        elif path == KUBELET_SERVER and one.file.problem != "missing" and not one.certificates:
+        elif path == paths.KUBELET_CONF and not (observed.server and broken.get(paths.KUBELET_CLIENT)):
+            yield _difference(observed, reasons[0], GENERATE)
+        elif path == KUBELET_SERVING and (not observed.certificates or policy.made_by_kubelet(observed.certificates)):
+            yield _difference(observed, reasons[0], REMOVE)
+        elif path == KUBELET_SERVER and observed.file.problem != "missing" and not observed.certificates:
             # As after a power cut. The kubelet exits: Current in client-go's util/certificate/certificate_store.go.
-            yield _difference(one, reasons[0], REMOVE)
+            yield _difference(observed, reasons[0], REMOVE)
 
 
 def _signed_nothing(name: str, found: Sequence[observe.Found], broken: Mapping[str, Sequence[policy.Reason]]) -> bool:
     """If no certificate fits a CA, it is the CA that was replaced. One certificate is too few to tell."""
-    leaves = [one for one in found if one.entry.authority == name and one.certificates]
-    return len(leaves) > 1 and all(any(why.id == "wrong_ca" for why in broken[one.entry.path]) for one in leaves)
+    leaves = [observed for observed in found if observed.entry.authority == name and observed.certificates]
+    return len(leaves) > 1 and all(
+        any(why.id == "wrong_ca" for why in broken[observed.entry.path]) for observed in leaves
+    )
 
 
 def _component(entry: Entry) -> str:
@@ -141,7 +143,9 @@ def _difference(found: observe.Found, reason: str, remedy: str) -> Difference:
     """Of a certificate and a key that do not match, the one that changed last is named."""
     file, key = found.file, found.key_file
     if key and found.entry.form != KUBECONFIG:
-        public = {one.public_key for one in found.public} | {one.public_key for one in found.certificates}
+        public = {pem_key.public_key for pem_key in found.public} | {
+            certificate.public_key for certificate in found.certificates
+        }
         if found.key is None or (found.key.public_key not in public and key.modified >= file.modified):
             file = key
     problem = lost(None if file.problem == "missing" else file.data) or f"is unusable: {reason}"
@@ -152,15 +156,15 @@ def _difference(found: observe.Found, reason: str, remedy: str) -> Difference:
 
 def _wrong_servers(found: Sequence[observe.Found], servers: Sequence[str]) -> Iterator[Difference]:
     """A loopback address may be a local load balancer that is down."""
-    for one in found:
-        path, server = one.entry.path, one.server.partition("//")[2].rstrip("/")
+    for observed in found:
+        path, server = observed.entry.path, observed.server.partition("//")[2].rstrip("/")
         ours = path in PHASES or path == paths.KUBELET_CONF
-        if ours and servers and server and server not in servers and not _connects(one.server):
-            problem = f"names the API server {one.server}, which is not this cluster's, and does not respond"
-            remedy = GENERATE if _component(one.entry) == KUBELET else ISSUE
+        if ours and servers and server and server not in servers and not _connects(observed.server):
+            problem = f"names the API server {observed.server}, which is not this cluster's, and does not respond"
+            remedy = GENERATE if _component(observed.entry) == KUBELET else ISSUE
             local = server in (f"{host}:{servers[0].rpartition(':')[2]}" for host in ("localhost", "127.0.0.1"))
             if not local:
-                yield Difference(path, problem, _component(one.entry), remedy, source=PHASES.get(path, ""))
+                yield Difference(path, problem, _component(observed.entry), remedy, source=PHASES.get(path, ""))
 
 
 def _connects(url: str) -> bool:

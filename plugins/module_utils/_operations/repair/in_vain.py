@@ -21,11 +21,12 @@ EXPIRY_SECONDS = 3600
 
 def record(repaired: Sequence[Difference], survey: Mapping[str, Any]) -> None:
     """Keep the differences that the survey after their repair still has."""
-    damage = {(one["path"], one["problem"]) for one in survey.get("damage", ())}
+    damage = {(difference["path"], difference["problem"]) for difference in survey.get("damage", ())}
     left = {
-        one.path: one.problem
-        for one in repaired
-        if (one.path, one.problem) in damage or (one.remedy == RESTART and one.component in survey.get("failing", ()))
+        difference.path: difference.problem
+        for difference in repaired
+        if (difference.path, difference.problem) in damage
+        or (difference.remedy == RESTART and difference.component in survey.get("failing", ()))
     }
     with suppress(OSError):  # a full /run must not hide the result of the repair
         if left:

@@ -72,7 +72,7 @@ def cni_plugins() -> list[str]:
     text = "".join(files.read_text(str(path)) or "" for path in configurations()[:1])
     try:
         network = json.loads(text)
-        parts = [part for one in network.get("plugins", [network]) for part in (one, one.get("ipam", {}))]
+        parts = [part for plugin in network.get("plugins", [network]) for part in (plugin, plugin.get("ipam", {}))]
         names = [str(part["type"]) for part in parts if "type" in part]
     except (ValueError, AttributeError, TypeError):
         names = []

@@ -22,7 +22,7 @@ def as_new(item: Mapping[str, Any]) -> dict[str, Any]:
 def keep(identity: Iterable[str], item: Mapping[str, Any]) -> None:
     """Save the object in a form that kubectl replace accepts."""
     directory = Path(paths.BACKUPS, "objects")
-    for one in (directory.parent, directory):
-        one.mkdir(mode=0o700, parents=True, exist_ok=True)
+    for level in (directory.parent, directory):
+        level.mkdir(mode=0o700, parents=True, exist_ok=True)
     name = f"{'_'.join(filter(None, identity))}.{clock.now():%Y%m%dT%H%M%S.%fZ}.json"
     files.write_atomic(str(directory / name), json.dumps(as_new(item), indent=2), mode=0o600)

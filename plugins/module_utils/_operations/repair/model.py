@@ -114,7 +114,7 @@ def data_directory(manifest: str) -> str:
 
 def dependents(components: Collection[str]) -> set[str]:
     """These components, and those that need one of them."""
-    return {name for name, needed in NEEDS.items() if any(one in components for one in (name, *needed))}
+    return {name for name, needed in NEEDS.items() if any(component in components for component in (name, *needed))}
 
 
 def lost(content: bytes | str | None) -> str:

@@ -33,8 +33,8 @@ def restore(kubectl: Kubectl, api: ApiClient, items: Sequence[Object], names: Se
     """Apply the named objects. Agents read their settings and their token only when they start."""
     due = [item for item in items if str(key(item)) in names]
     keys = [key(item) for item in items if key(item).kind == "DaemonSet"]
-    agents = [DaemonSet(api, one.namespace, one.name) for one in keys]
-    before = [one.pods(item) if (item := one.read()) else {} for one in agents]
+    agents = [DaemonSet(api, reference.namespace, reference.name) for reference in keys]
+    before = [agent.pods(item) if (item := agent.read()) else {} for agent in agents]
     for name, replaced in kubectl.live(due).items():
         kept.keep(name, replaced)
     kubectl.apply(due)
@@ -45,8 +45,8 @@ def restore(kubectl: Kubectl, api: ApiClient, items: Sequence[Object], names: Se
             fix="find the operator or admission webhook that changes these objects",
         )
     nodes = [node for node in api.items(object_path("nodes", "")) if not api_object.is_lost(node)]
-    for one, pods in zip(agents, before):
-        _restart(one, pods, {node["metadata"]["name"] for node in nodes})
+    for agent, pods in zip(agents, before):
+        _restart(agent, pods, {node["metadata"]["name"] for node in nodes})
 
 
 def _restart(agents: DaemonSet, before: dict[str, Object], nodes: set[str]) -> None:

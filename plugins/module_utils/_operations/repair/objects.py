@@ -42,13 +42,13 @@ def plan(runner: Runner, documents: Sequence[config.Document]) -> Plan:
         faults = probe.faults(runner, api, documents)
         refusals = _refusals(api, faults, documents)
     steps = [
-        Step(RESTORE, str(one.key), "it {difference}, so {symptom}".format(**one.as_dict()), {"fault": one})
-        for one in faults
+        Step(RESTORE, str(fault.key), "it {difference}, so {symptom}".format(**fault.as_dict()), {"fault": fault})
+        for fault in faults
     ]
-    if any(one.repaired is None for one in faults):
+    if any(fault.repaired is None for fault in faults):
         steps.append(Step(RESTART, API_SERVER, "it restores its default roles and bindings when it starts"))
-    warnings = tuple(f"The {one.key} {WARNINGS[one.key]}" for one in faults if one.key in WARNINGS)
-    before = {str(one.key): one.as_dict()["difference"] for one in faults}
+    warnings = tuple(f"The {fault.key} {WARNINGS[fault.key]}" for fault in faults if fault.key in WARNINGS)
+    before = {str(fault.key): fault.as_dict()["difference"] for fault in faults}
     return Plan(tuple(steps), refusals, before, dict.fromkeys(before, "restored"), warnings)
 
 
@@ -58,16 +58,16 @@ def restarts_api_server(planned: Plan) -> bool:
 
 
 def _refusals(api: ApiClient, faults: Sequence[Fault], documents: Sequence[config.Document]) -> tuple[Refused, ...]:
-    missing = {one.key for one in faults if one.live is None}
+    missing = {fault.key for fault in faults if fault.live is None}
     if {model.KUBEADM_CONFIG, model.CLUSTER_INFO, model.ADMINS} <= missing:
         # With cluster-info, the load balancers would send clients to an API server without the cluster's data.
         seen = f"{api.url} has none of kubeadm's objects, so its etcd is probably empty"
         return (Refused("repair.empty_cluster", seen, "", "restore etcd from a backup with restore_etcd"),)
-    lost = [one for one in faults if WARNINGS.get(one.key) == FROM_INVENTORY]
+    lost = [fault for fault in faults if WARNINGS.get(fault.key) == FROM_INVENTORY]
     if lost and not documents:
         seen = f"the {lost[0].key} can only be generated from the inventory"
         return (Refused("repair.lost_settings", seen, "", "use the inventory that the cluster was created with"),)
-    new = next((one.repaired for one in lost if one.key == model.KUBEADM_CONFIG), None)
+    new = next((fault.repaired for fault in lost if fault.key == model.KUBEADM_CONFIG), None)
     fix = "make the inventory describe this cluster, because kubeadm-config is generated from it"
     found = _contradictions(new["data"][probe.CLUSTER]) if new else ()
     return tuple(Refused("repair.lost_settings", seen, variable, fix) for variable, seen in found)
@@ -100,7 +100,7 @@ def act(runner: Runner, planned: Plan) -> None:
     faults: list[Fault] = [step.data["fault"] for step in planned.steps if step.action == RESTORE]
     if not faults:
         return
-    addons = [name for name in reversed(config.ADDONS) if any(one.area == name for one in faults)]
+    addons = [name for name in reversed(config.ADDONS) if any(other.area == name for other in faults)]
     with privileged() as api:
         for fault in faults:
             _keep(fault)
@@ -108,10 +108,10 @@ def act(runner: Runner, planned: Plan) -> None:
         if restarts_api_server(planned):
             component.StaticPod(runner, API_SERVER).restart()
         for addon in addons:
-            _restart_pods(api, addon, {one.key.kind for one in faults if one.area == addon})
+            _restart_pods(api, addon, {other.key.kind for other in faults if other.area == addon})
         for addon in addons:
             _require_pods(api, addon)
-        _verify(runner, api, {one.key for one in faults})
+        _verify(runner, api, {other.key for other in faults})
 
 
 def _keep(fault: Fault) -> None:
@@ -157,11 +157,11 @@ def _require_pods(api: ApiClient, addon: str) -> None:
 
 def _verify(runner: Runner, api: ApiClient, keys: set[model.Key]) -> None:
     def remaining() -> list[Fault]:
-        return [one for one in probe.faults(runner, api) if one.key in keys]
+        return [fault for fault in probe.faults(runner, api) if fault.key in keys]
 
     if left := clock.watch(remaining, lambda found: not found, VERIFY_SECONDS, 2.0):
         raise KubeopsError(
             "some objects are still broken after their repair",
-            seen="; ".join("the {object} {difference}".format(**one.as_dict()) for one in left),
+            seen="; ".join("the {object} {difference}".format(**fault.as_dict()) for fault in left),
             fix=f"check whether a controller or a webhook changes them; the previous objects are in {paths.BACKUPS}",
         )

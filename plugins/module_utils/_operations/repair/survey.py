@@ -92,7 +92,10 @@ def collect(runner: Runner, group: str, endpoint: str) -> dict[str, Any]:
         "environment": sorted(environment(runner)),
         "runtime": runtime_name(),
         "components": [*units(), *pods, NETWORK],
-        "damage": [one.as_dict() for one in dated({one.path: one for one in damage}.values())],
+        "damage": [
+            difference.as_dict()
+            for difference in dated({difference.path: difference for difference in damage}.values())
+        ],
         "files": _inventory(pods),
         "installed": checksums,
         "in_vain": in_vain.read(),
@@ -223,7 +226,7 @@ def _kubeadm_files(pods: Iterable[str]) -> Iterator[Difference]:
             yield Difference(path, problem, name, GENERATE)
         elif not static_pod.is_pod(static_pods.manifest_text(name)):
             yield Difference(path, "is not a valid Pod", name, GENERATE, damaged=False)
-        yield from (Difference(one, why, name, COPY) for one in _named_files(name) if (why := _unreadable(one)))
+        yield from (Difference(file, why, name, COPY) for file in _named_files(name) if (why := _unreadable(file)))
 
 
 def _duplicates(pods: Collection[str]) -> Iterator[Difference]:

@@ -85,8 +85,10 @@ class Wanted:
         init, *shared = config.init_documents(self.cluster, self.node)
         if not self.peer.get("documents"):
             own = {"ClusterConfiguration": {"certificatesDir": certificates}} if certificates else {}
-            shared = [with_shutdown_flags(one, static_pods.manifest_text(API_SERVER)) for one in shared]
-            return config.dump([init, *(mappings.merge(one, own.get(one["kind"], {})) for one in shared)])
+            shared = [with_shutdown_flags(document, static_pods.manifest_text(API_SERVER)) for document in shared]
+            return config.dump(
+                [init, *(mappings.merge(document, own.get(document["kind"], {})) for document in shared)]
+            )
         cluster, kubelet = self.peer["documents"]
         # In the middle of an upgrade, the cluster's version is not this node's.
         cluster = generate.with_version(cluster, _own_version() or cluster_configuration.version(cluster))
@@ -189,12 +191,12 @@ class Wanted:
                 return f"the node's certificate is not for {self.node.address}. Correct kubeops_node_ip"
         if self.peer.get("documents"):
             return ""
-        texts = {one: static_pods.manifest_text(one) for one in self.manifests}
-        unusable = [one for one, text in texts.items() if one == name or not static_pod.is_pod(text)]
+        texts = {component: static_pods.manifest_text(component) for component in self.manifests}
+        unusable = [component for component, text in texts.items() if component == name or not static_pod.is_pod(text)]
         refusals = lost_manifests.plan(self.manifests, texts, unusable, self.cluster.version).refusals
         with suppress(Unreadable):
             refusals += lost_manifests.other_subnet(self.cluster.service_subnet)
-        return next((f"{one.evidence}: {one.fix}" for one in refusals), "")
+        return next((f"{refusal.evidence}: {refusal.fix}" for refusal in refusals), "")
 
 
 def with_shutdown_flags(document: dict[str, Any], live: str) -> dict[str, Any]:
@@ -204,7 +206,7 @@ def with_shutdown_flags(document: dict[str, Any], live: str) -> dict[str, Any]:
     server = document.get("apiServer") or {}
     given, found = server.get("extraArgs") or [], static_pod.parse(live)
     names = {name for name, value in _SHUTDOWN.items() if found.argument(name) == value} - {
-        one["name"] for one in given
+        argument["name"] for argument in given
     }
     added = [{"name": name, "value": _SHUTDOWN[name]} for name in sorted(names)]
     return {**document, "apiServer": {**server, "extraArgs": [*given, *added]}} if added else document
@@ -242,9 +244,9 @@ def like_peer(name: str, generated: str, peer: Mapping[str, Any], node: config.N
         for line in text.splitlines(keepends=True)
     )
     text = "".join(lines).replace(f"- --name={peer['name']}\n", f"- --name={node.name}\n")
-    pods: list[Any] = [simple_yaml.parse(one) for one in (text, generated)]
+    pods: list[Any] = [simple_yaml.parse(manifest) for manifest in (text, generated)]
     manual = by_hand.added(by_hand.settings(pods[0]), [by_hand.settings(pods[1])])
-    theirs, own = (static_pod.parse(one).image for one in (text, generated))
+    theirs, own = (static_pod.parse(manifest).image for manifest in (text, generated))
     if name == ETCD and theirs != own:
         return text
     return text.replace(theirs, own) if manual else generated

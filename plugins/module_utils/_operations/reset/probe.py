@@ -87,7 +87,9 @@ def socket(runner: Runner) -> str:
     endpoint = cri.kubelet_socket()
     known = [runtime for runtime in RUNTIMES.values() if endpoint in ("", runtime.socket, f"/var{runtime.socket}")]
     found = (
-        endpoint or one.socket for one in known if Path(one.socket).exists() or (endpoint and runner.which(one.binary))
+        endpoint or runtime.socket
+        for runtime in known
+        if Path(runtime.socket).exists() or (endpoint and runner.which(runtime.binary))
     )
     return next(found, endpoint if endpoint and Path(endpoint).exists() else "")
 

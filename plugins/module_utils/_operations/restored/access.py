@@ -32,7 +32,7 @@ def present(api: ApiClient) -> list[str]:
     namespaces = (item["metadata"] for item in api.items(object_path("namespaces", "")))
     return [
         *filter(_grants, found),
-        *(NAMESPACES + one["name"] for one in namespaces if "deletionTimestamp" not in one),
+        *(NAMESPACES + namespace["name"] for namespace in namespaces if "deletionTimestamp" not in namespace),
     ]
 
 

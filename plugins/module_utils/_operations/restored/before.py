@@ -130,7 +130,7 @@ def uses_dns_cache() -> bool:
 def pending() -> tuple[Step, ...]:
     """The steps of an update that has not ended. They cannot be planned again once some of them are done."""
     found = _stored().get("pending", ())
-    return tuple(Step(**{**one, "data": {**one["data"], "key": Key(*one["data"]["key"])}}) for one in found)
+    return tuple(Step(**{**step, "data": {**step["data"], "key": Key(*step["data"]["key"])}}) for step in found)
 
 
 def begin(steps: Sequence[Step]) -> None:

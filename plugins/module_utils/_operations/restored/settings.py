@@ -93,7 +93,7 @@ def addon(restored: Item, before: Item | None, upgraded: Item | None) -> dict[st
     if spec.get("replicas") == 0:
         del spec["replicas"]
     if upgraded and not before and addons.by_kubeadm(restored):
-        images = {one["name"]: one["image"] for one in pod_spec(upgraded)["containers"]}
+        images = {newer["name"]: newer["image"] for newer in pod_spec(upgraded)["containers"]}
         for container in spec["template"]["spec"]["containers"]:
             container["image"] = images.get(container["name"], container["image"])
     return {"annotations": own, "spec": spec}

@@ -45,5 +45,7 @@ def with_cas(value: bytes, cas: Mapping[bytes, str]) -> bytes:
     if not changed:
         return b""
     entries = (grpc.with_field(1, name) + grpc.with_field(2, text) for name, text in {**data, **changed}.items())
-    raw = grpc.with_field(METADATA, grpc.field(raw, METADATA)) + b"".join(grpc.with_field(DATA, one) for one in entries)
+    raw = grpc.with_field(METADATA, grpc.field(raw, METADATA)) + b"".join(
+        grpc.with_field(DATA, entry) for entry in entries
+    )
     return MAGIC + grpc.with_field(TYPE, grpc.field(message, TYPE)) + grpc.with_field(RAW, raw)

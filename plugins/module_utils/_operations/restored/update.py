@@ -68,7 +68,7 @@ def _addons(
         if key not in restored:
             continue
         kept = before.addons.get(name)
-        if kept and not all(api.get(one.path) for one in workloads.references(kept)):
+        if kept and not all(api.get(reference.path) for reference in workloads.references(kept)):
             kept = None
         wanted = settings.addon(restored[key], kept, upgraded.get(key))
         if wanted != settings.addon(restored[key], None, None) or changed & workloads.references(restored[key]):

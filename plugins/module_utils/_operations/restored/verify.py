@@ -76,9 +76,11 @@ def services(targets: Mapping[str, Any], timeout: float) -> None:
 
     def failing() -> list[str]:
         found = paths.look(options)
-        working = {one["kind"] for one in found if not one["seen"]}
+        working = {attempt["kind"] for attempt in found if not attempt["seen"]}
         return [
-            f"from {one['source']} to {one['target']}: {one['seen']}" for one in found if one["kind"] not in working
+            f"from {attempt['source']} to {attempt['target']}: {attempt['seen']}"
+            for attempt in found
+            if attempt["kind"] not in working
         ]
 
     if left := clock.watch(failing, operator.not_, timeout):
