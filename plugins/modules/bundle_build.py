@@ -194,7 +194,9 @@ def run(module: AnsibleModule) -> dict[str, Any]:
             seen=f"archs has {WINDOWS}, containerd_version is empty",
             fix="set bundle_containerd_version, such as v2.3.4",
         )
-    manifests = [manifest(each["name"], each["version"], each["url"], each["sha256"]) for each in params["manifests"]]
+    manifests = [
+        manifest(entry["name"], entry["version"], entry["url"], entry["sha256"]) for entry in params["manifests"]
+    ]
     builder = Builder(
         Runner(module),
         Path(params["directory"]),
@@ -210,12 +212,12 @@ def run(module: AnsibleModule) -> dict[str, Any]:
     result = {**plan.as_result(), "manifest": str(builder.directory / NAME)}
     try:
         # Before kubeadm is run to list the images.
-        for each in (each for each in wanted if each.kind == "binary" and each.path in files):
-            if not builder.is_verified(each.path, each.kind) and builder.verify_binary(
-                each, builder.directory / each.path
+        for download in (candidate for candidate in wanted if candidate.kind == "binary" and candidate.path in files):
+            if not builder.is_verified(download.path, download.kind) and builder.verify_binary(
+                download, builder.directory / download.path
             ):
                 result["plan"].append(
-                    {"action": "verify", "target": each.path, "reason": "its signature is not recorded"}
+                    {"action": "verify", "target": download.path, "reason": "its signature is not recorded"}
                 )
         if not module.check_mode:
             if result["plan"] and files:

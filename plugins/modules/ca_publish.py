@@ -191,7 +191,7 @@ def _not_restarted(
     client: api.ApiClient, scope: str, operated: list[operator_pods.Member]
 ) -> list[tuple[str, list[str]]]:
     """Nothing in the cluster shows since when pods get new tokens, so all that are not restarted are named."""
-    evicted = {one.owner for one in operated}
+    evicted = {member.owner for member in operated}
     of_cas = publish.left_behind(client, scope, publish.publication_times(client), evicted) if publish.new_ca() else []
     of_key = publish.left_behind(client, scope, {}, evicted) if publish.switched_key() else []
     return [(KEPT, of_cas), (OLD_TOKEN, of_key)]
@@ -203,8 +203,8 @@ def _check_tokens(module: AnsibleModule) -> dict[str, Any]:
         client.require_healthy()
         secrets = tokens.old_in_secrets(client, key)
     dropping = module.params["stage"] == model.DROPPED and key.reached == model.SIGNED
-    if dropping and (used := [one for one in secrets if one.pods]):
-        commands = "\n".join(f"  {one.renewal}" for one in used)
+    if dropping and (used := [secret for secret in secrets if secret.pods]):
+        commands = "\n".join(f"  {secret.renewal}" for secret in used)
         raise Refusal(
             "pods use legacy token Secrets that would stop working, so the old service account key stays valid",
             seen="; ".join(map(str, used)),
@@ -215,10 +215,10 @@ def _check_tokens(module: AnsibleModule) -> dict[str, Any]:
     if dropping and not module.check_mode:
         time.sleep(tokens.REREAD_SECONDS)
     warnings = [
-        f"The legacy token Secret {one} stops working in the stage dropped"
-        + (", and the run stops before that while a pod uses it" if one.pods else "")
-        + f". Fix: after the stage switched, get a new token with: {one.renewal}"
-        for one in secrets
+        f"The legacy token Secret {secret} stops working in the stage dropped"
+        + (", and the run stops before that while a pod uses it" if secret.pods else "")
+        + f". Fix: after the stage switched, get a new token with: {secret.renewal}"
+        for secret in secrets
     ]
     return Plan(warnings=tuple(warnings)).as_result()
 

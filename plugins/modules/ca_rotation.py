@@ -151,7 +151,9 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
         else:
             planned, saved = _go(module, durations["valid_for"]), ""
         node = _observe(module)
-    authorities = [_described(one, due_before, durations["ends_within"]) for one in node.authorities.values()]
+    authorities = [
+        _described(authority, due_before, durations["ends_within"]) for authority in node.authorities.values()
+    ]
     if _has_key(module):
         authorities.append(_described_key(node.service_account, due_before))
     replaced = node.replaced(with_key=_has_key(module))
@@ -218,7 +220,11 @@ def _wait(module: AnsibleModule) -> None:
     cluster = node.authorities.get(model.CLUSTER)
     if stage == model.TRUSTED and cluster and cluster.next_key:
         act.wait_until_trusted(cluster.place)
-    if stage == model.SIGNED and node.control_plane and any(one.incoming for one in node.authorities.values()):
+    if (
+        stage == model.SIGNED
+        and node.control_plane
+        and any(authority.incoming for authority in node.authorities.values())
+    ):
         act.wait_until_served(Runner(module))
 
 
@@ -247,16 +253,16 @@ def _make(module: AnsibleModule, valid_for: Any) -> tuple[Plan, str]:
     if not planned.changed or module.check_mode:
         return planned, ""
     targets = {step.target for step in planned.steps}
-    missing = [one for one in chosen if one.place.next_cert in targets]
-    for one in missing:
-        _require_able(one)
+    missing = [authority for authority in chosen if authority.place.next_cert in targets]
+    for authority in missing:
+        _require_able(authority)
     saved = backup.save()
-    for one in missing:
-        if one.name in pairs:
-            act.put(one.place, *_received(pairs[one.name]))
+    for authority in missing:
+        if authority.name in pairs:
+            act.put(authority.place, *_received(pairs[authority.name]))
         else:
-            kind = module.params["key_type"] or issue.key_type(files.read_bytes(one.place.cert) or b"")
-            act.make(one.place, one.bundle, kind, valid_for)
+            kind = module.params["key_type"] or issue.key_type(files.read_bytes(authority.place.cert) or b"")
+            act.make(authority.place, authority.bundle, kind, valid_for)
     if model.KEY_PLACE.next_cert in targets:
         pair = pairs.get(model.SERVICE_ACCOUNT)
         act.put(model.KEY_PLACE, *(_received(pair) if pair else key_files.generate()))
@@ -275,32 +281,32 @@ def _chosen(module: AnsibleModule) -> list[model.Place]:
     return [place for place in probe.places() if place.name in module.params["authorities"] and probe.control_plane()]
 
 
-def _require_able(one: model.Authority) -> None:
-    model.require_one(one)
-    if not one.key:
+def _require_able(authority: model.Authority) -> None:
+    model.require_one(authority)
+    if not authority.key:
         raise Refusal(
             "the CA key is not on this control plane node",
-            seen=f"{one.place.key} is missing",
+            seen=f"{authority.place.key} is missing",
             fix="copy the key to the node for the rotation; an external CA whose key cannot be copied must be rotated "
             "manually",
             rule="ca_external",
         )
 
 
-def _described(one: model.Authority, due_before: datetime | None, ends_within: Any) -> dict[str, Any]:
-    signs = one.bundle[0]
+def _described(authority: model.Authority, due_before: datetime | None, ends_within: Any) -> dict[str, Any]:
+    signs = authority.bundle[0]
     # Certificates are backdated slightly.
     made, left = signs.not_before + issue.CLOCK_SKEW, signs.not_after - clock.now()
     old = made < due_before if due_before else left < ends_within
     return {
-        "name": one.name,
-        "reached": one.reached,
-        "due": old and one.incoming is None,
+        "name": authority.name,
+        "reached": authority.reached,
+        "due": old and authority.incoming is None,
         "subject": signs.subject,
         "not_before": signs.not_before.isoformat(),
         "not_after": signs.not_after.isoformat(),
         "fingerprint": signs.fingerprint,
-        "incoming": one.incoming.fingerprint if one.incoming else "",
+        "incoming": authority.incoming.fingerprint if authority.incoming else "",
     }
 
 

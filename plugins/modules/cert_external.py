@@ -140,10 +140,10 @@ def _request(module: AnsibleModule, runner: Runner) -> dict[str, Any]:
     found = observed.found
     planned = external.plan_requests(found, requested, clock.now())
     refuse(planned.refusals)
-    due = [each for each in found if each.entry.name in {step.target for step in planned.steps}]
-    fresh = {each.entry.name for each in due if external.waiting(each) is None}
-    handed = [each for each in due if not (module.check_mode and each.entry.name in fresh)]
-    requests = {each.entry.name: external.request(each).decode("ascii") for each in handed}
+    due = [leaf for leaf in found if leaf.entry.name in {step.target for step in planned.steps}]
+    fresh = {leaf.entry.name for leaf in due if external.waiting(leaf) is None}
+    handed = [leaf for leaf in due if not (module.check_mode and leaf.entry.name in fresh)]
+    requests = {leaf.entry.name: external.request(leaf).decode("ascii") for leaf in handed}
     steps = Plan(tuple(step for step in planned.steps if step.target in fresh), warnings=planned.warnings)
     named = renew.named(observed, requested.names)
     return {**steps.as_result(), "named": named, "requests": requests, "backup": "", "served": []}
@@ -163,8 +163,10 @@ def _install(module: AnsibleModule, runner: Runner) -> dict[str, Any]:
     if module.check_mode or not whole.changed:
         return {**whole.as_result(), "backup": "", "served": []}
     saved = backup.save()
-    for each in [each for each in observed.found if each.entry.name in {step.target for step in planned.steps}]:
-        external.install(each, signed[each.entry.name])
+    for leaf in [
+        candidate for candidate in observed.found if candidate.entry.name in {step.target for step in planned.steps}
+    ]:
+        external.install(leaf, signed[leaf.entry.name])
     now = renew.observe(runner)
     renew.restart(runner, renewal.restarts(now.found, now.components))
     timeout = renew.SERVED_TIMEOUT if live else renew.RECOVERY_TIMEOUT

@@ -145,7 +145,7 @@ def started(module: AnsibleModule, runner: Runner) -> dict[str, Any]:
             copy.require_room(str(directory), facts.size)
             done = trial.Trial(directory, runner, options["memory_mib"] * MIB, known)
             found = done.run(plain, hashed=facts.proven_by == "trailer")
-    findings = [one.as_dict() for one in found.pop("findings")]
+    findings = [finding.as_dict() for finding in found.pop("findings")]
     return {
         "changed": False,
         "version": known.version,

@@ -130,7 +130,7 @@ def running(module: AnsibleModule, runner: Runner, target: str) -> dict[str, Any
 def _static_pods() -> dict[str, cri.Container]:
     """Containers of kubeadm's static pods; none on a worker."""
     own = static_pods.active()
-    return {name: one for name, one in containers.newest().items() if name in own} if own else {}
+    return {name: container for name, container in containers.newest().items() if name in own} if own else {}
 
 
 def _restart(runner: Runner) -> None:

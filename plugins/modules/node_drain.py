@@ -379,7 +379,7 @@ def _settled(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
 def _conditions(given: list[dict[str, Any]] | None) -> list[conditions.Condition]:
     if given is None:
         return list(storage.HEALTHY)
-    return [conditions.Condition(**{**one, "expected": conditions.texts(one["expected"])}) for one in given]
+    return [conditions.Condition(**{**entry, "expected": conditions.texts(entry["expected"])}) for entry in given]
 
 
 def _record(module: AnsibleModule, client: api.ApiClient, names: list[str]) -> tuple[Step, ...]:

@@ -70,7 +70,7 @@ def run(module: AnsibleModule) -> dict[str, Any]:
             outage.end(runner)
         return {"changed": there, "at": at.isoformat()}
     name = probe.own_node_name()
-    outage.require_left(list(options["nodes"]), [one for one, ready in options["nodes"].items() if ready], name)
+    outage.require_left(list(options["nodes"]), [node for node, ready in options["nodes"].items() if ready], name)
     if static_pods.active():
         guard.require_spare(guard.WHOLE_NODE)
     if module.check_mode:

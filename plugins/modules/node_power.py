@@ -213,8 +213,8 @@ def _stop_pods(module: AnsibleModule) -> dict[str, Any]:
     namespaces = params["driver_namespaces"], params["storage_namespaces"]
     # Earlier stages too: the runtime may still have been starting a container.
     stages = order.STAGES[: order.STAGES.index(params["stage"]) + 1]
-    due = [one for one in pods.running(runtime) if one.stage(*namespaces) in stages]
-    names = sorted(str(one.pod) for one in due)
+    due = [pod for pod in pods.running(runtime) if pod.stage(*namespaces) in stages]
+    names = sorted(str(pod.pod) for pod in due)
     if module.check_mode:
         return {"changed": bool(due), "pods": names}
     warnings = pods.stop(runtime, due, params["grace_period"])
@@ -248,7 +248,7 @@ def ready(module: AnsibleModule) -> dict[str, Any]:
     was_ready = {pod.uid: pod.ready for pod in before}
 
     def look() -> tuple[list[order.Pod], set[str]]:
-        items, running = pods.from_api(), {one.id for one in cri.local().containers() if one.running}
+        items, running = pods.from_api(), {container.id for container in cri.local().containers() if container.running}
         return order.not_back(items, running), {str(order.parse(item)) for item in items}
 
     def awaited(unready: list[order.Pod]) -> list[order.Pod]:
@@ -264,7 +264,7 @@ def ready(module: AnsibleModule) -> dict[str, Any]:
         )
     if gone := [str(pod) for pod in before if pod.ready and pod.restarts and str(pod) not in names]:
         module.warn(f"These pods have ended or left their node since the stop: {some(gone, 10)}.")
-    pods.record([pod for pod in before if pod.uid in {one.uid for one in left}])
+    pods.record([pod for pod in before if pod.uid in {sandbox.uid for sandbox in left}])
     return {"changed": False, "pods": [str(pod) for pod in left]}
 
 

@@ -82,7 +82,7 @@ def settings(module: AnsibleModule) -> wanted.Wanted:
 
 def differences(module: AnsibleModule) -> list[Difference]:
     """Those of the option."""
-    return [Difference(**one) for one in module.params["differences"]]
+    return [Difference(**given) for given in module.params["differences"]]
 
 
 def write(module: AnsibleModule) -> dict[str, Any]:
@@ -91,9 +91,9 @@ def write(module: AnsibleModule) -> dict[str, Any]:
     if not module.check_mode:
         with journal.exclusive(LOCK_SECONDS):
             act.write(Runner(module), due, module.params["content"]["copies"], cache(partial(settings, module)))
-    steps = tuple(Step(one.remedy, one.path, f"it {one.problem}") for one in due)
-    before = {one.path: "; ".join((one.problem, *one.lines)) for one in due}
-    return Plan(steps, before=before, after={one.path: one.change for one in due}).as_result()
+    steps = tuple(Step(difference.remedy, difference.path, f"it {difference.problem}") for difference in due)
+    before = {difference.path: "; ".join((difference.problem, *difference.lines)) for difference in due}
+    return Plan(steps, before=before, after={difference.path: difference.change for difference in due}).as_result()
 
 
 def restart(module: AnsibleModule) -> dict[str, Any]:

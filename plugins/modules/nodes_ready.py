@@ -101,11 +101,13 @@ def _lacking(item: Mapping[str, Any], resources: Sequence[str]) -> str:
 def not_rolled_out(client: ApiClient, workloads: Iterable[Mapping[str, str]]) -> dict[str, str]:
     """Describe each workload whose rollout is incomplete. A StatefulSet's rollout ends at its partition."""
     found = {}
-    for one in workloads:
-        item = client.get(object_path(workload.KINDS[one["kind"]], one["name"], one["namespace"], workload.APPS))
+    for reference in workloads:
+        item = client.get(
+            object_path(workload.KINDS[reference["kind"]], reference["name"], reference["namespace"], workload.APPS)
+        )
         reason = workload.pending(item, workload.partition(item)) if item else "it does not exist"
         if reason:
-            found[f"{one['kind']} {one['namespace']}/{one['name']}"] = reason
+            found[f"{reference['kind']} {reference['namespace']}/{reference['name']}"] = reason
     return found
 
 

@@ -76,7 +76,7 @@ class Plan:
             "changed": self.changed,
             "plan": [{"action": step.action, "target": step.target, "reason": step.reason} for step in self.steps],
             "refusals": [asdict(refusal) for refusal in self.refusals],
-            "diff": [dict(one) for one in self.diffs] or {"before": self.before, "after": self.after},
+            "diff": [dict(diff) for diff in self.diffs] or {"before": self.before, "after": self.after},
             "warnings": list(self.warnings),
         }
 

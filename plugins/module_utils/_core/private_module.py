@@ -48,12 +48,12 @@ def _shown(name: str, value: Any, option: Mapping[str, Any]) -> Any:
 def masked(value: Any, secrets: Collection[str]) -> Any:
     """Return a part of a result, with these secrets masked in all of its strings."""
     if isinstance(value, Mapping):
-        return {name: masked(one, secrets) for name, one in value.items()}
+        return {name: masked(child, secrets) for name, child in value.items()}
     if isinstance(value, (list, tuple)):
-        return [masked(one, secrets) for one in value]
+        return [masked(child, secrets) for child in value]
     if isinstance(value, str):
         # The longest first: one secret may be a line of another.
-        for secret in sorted((one for one in secrets if one and one in value), key=len, reverse=True):
+        for secret in sorted((hidden for hidden in secrets if hidden and hidden in value), key=len, reverse=True):
             value = value.replace(secret, MASK)
     return value
 

@@ -36,7 +36,7 @@ UNPACKING: dict[str, Any] = {"decryption_file": {"type": "path", "no_log": False
 def gateways(params: Mapping[str, Any]) -> list[Gateway]:
     """Return a gateway for every endpoint, in order."""
     urls = [loopback_url() if given == LOCAL else given.rstrip("/") for given in params["endpoints"]]
-    return [Gateway(one, params["ca_file"], params["cert_file"], params["key_file"]) for one in urls]
+    return [Gateway(url, params["ca_file"], params["cert_file"], params["key_file"]) for url in urls]
 
 
 def packer(params: Mapping[str, Any], runner: Runner) -> Packer:

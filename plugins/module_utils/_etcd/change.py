@@ -88,7 +88,7 @@ def _observe_for(wanted: Wanted, gateways: Sequence[Gateway]) -> Observed:
     near = [status.member for status in seen.statuses if seen.is_near_quota(status)]
     if wanted.state != members.DEFRAGMENTED or not near:
         return seen
-    member = min(near, key=lambda one: gateways[0].url not in one.client_urls)
+    member = min(near, key=lambda candidate: gateways[0].url not in candidate.client_urls)
     return replace(seen, space=usage.measure(gateways[0].of(member)))
 
 

@@ -170,7 +170,11 @@ def successor(members: Sequence[Member], statuses: Sequence[Status]) -> Member |
 
     The NOSPACE alarm stops the writes of all members alike, so it does not rule one out.
     """
-    able = [one for one in followers(members, statuses) if one.works and not (one.is_leader or one.member.is_learner)]
+    able = [
+        status
+        for status in followers(members, statuses)
+        if status.works and not (status.is_leader or status.member.is_learner)
+    ]
     return max(able, key=lambda status: (status.raft_index, status.member.name)).member if able else None
 
 

@@ -230,7 +230,7 @@ class Gateway:
     def put(self, key: bytes, value: bytes) -> None:
         """Write a key."""
         pair = {"key": key, "value": value}
-        self._post("/v3/kv/put", {name: b2a_base64(one, newline=False).decode("ascii") for name, one in pair.items()})
+        self._post("/v3/kv/put", {name: b2a_base64(raw, newline=False).decode("ascii") for name, raw in pair.items()})
 
     def delete(self, key: bytes) -> bool:
         """Delete a key. Returns whether it existed."""
@@ -345,7 +345,7 @@ def current_answer(gateways: Sequence[Gateway]) -> tuple[Gateway, list[Member], 
     least = min_revision(status.revision for status in statuses if status.leader)
     current = {status.member.id for status in statuses if status.revision >= least}
     outdated = tuple(url for url in ids if least and not ids[url] & current)
-    return (*_first_complete([one for one in answers if one[0].url not in outdated]), outdated)
+    return (*_first_complete([pair for pair in answers if pair[0].url not in outdated]), outdated)
 
 
 def _first_complete(answers: Sequence[Answer]) -> Answer:

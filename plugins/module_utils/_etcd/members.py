@@ -282,7 +282,7 @@ def _disarmed(wanted: Wanted, seen: Observed) -> Plan:
         return _unknown(wanted, seen)
     if seen.alarms is None:
         return _refused("quorum", "etcd lists no alarms without quorum", "state", "start enough members first")
-    names = {each.id: label(each) for each in seen.members}
+    names = {listed.id: label(listed) for listed in seen.members}
     due = [(owner, alarm) for owner, alarm in seen.alarms if member is None or owner == member.id]
     due = [(owner, alarm) for owner, alarm in due if wanted.alarm in ("", alarm)]
     full = [f"{label(status.member)} has {_of_quota(status, seen)}" for status in seen.statuses if seen.is_full(status)]

@@ -321,7 +321,7 @@ def _has_shape(name: str, manifest: Mapping[str, Any]) -> bool:
         return _is_moment(value)
     fields = _FIELDS.get(name, {}) if value else {}
     known = isinstance(value, _SHAPE[name])
-    return known and all(isinstance(manifest[name].get(each), kind) for each, kind in fields.items())
+    return known and all(isinstance(manifest[name].get(key), kind) for key, kind in fields.items())
 
 
 def _is_moment(value: object) -> bool:

@@ -91,8 +91,10 @@ def by_etcdctl(gateways: Sequence[Gateway], source: Source) -> Iterator[Sequence
     """Yield the same endpoints, queried through etcdctl."""
     with source.located(["etcdctl"]) as programs:
         yield [
-            Etcdctl(each.url, each.ca_file, each.cert_file, each.key_file, programs["etcdctl"], source.runner)
-            for each in gateways
+            Etcdctl(
+                gateway.url, gateway.ca_file, gateway.cert_file, gateway.key_file, programs["etcdctl"], source.runner
+            )
+            for gateway in gateways
         ]
 
 
@@ -389,7 +391,7 @@ def _behind(
         except KubeopsError:
             continue
         limit = lost_before(present, candidate)
-        return candidate, [each for each in found if each[0].taken_at > limit]
+        return candidate, [pair for pair in found if pair[0].taken_at > limit]
     return None, []
 
 
@@ -408,7 +410,9 @@ def lost_before(present: Iterable[retention.Entry], newest: retention.Entry) -> 
     that time may be all that is left of the cluster.
     """
     reached = _revision(newest.path)
-    ahead = (each.taken_at for each in present if each.taken_at < newest.taken_at and _revision(each.path) > reached)
+    ahead = (
+        other.taken_at for other in present if other.taken_at < newest.taken_at and _revision(other.path) > reached
+    )
     return max(ahead, default=datetime.min.replace(tzinfo=timezone.utc))
 
 

@@ -89,7 +89,7 @@ class Usage:
     @classmethod
     def from_dict(cls, data: Mapping[str, Any]) -> Usage:
         """The reverse of as_dict."""
-        shares = {name: tuple(Share(**one) for one in data[name]) for name in ("resources", "namespaces", "places")}
+        shares = {name: tuple(Share(**share) for share in data[name]) for name in ("resources", "namespaces", "places")}
         return cls(**{**data, **shares})
 
 
@@ -220,7 +220,9 @@ def _summed(scans: list[_Scan], quota: int, status: Mapping[str, Any], *, comple
         live=sum(share.size for share in totals),
         keys=sum(share.count for share in totals),
         resources=_largest(totals),
-        namespaces=_largest([Share("", one.namespace, one.size, one.count) for one in places if one.namespace]),
+        namespaces=_largest(
+            [Share("", place.namespace, place.size, place.count) for place in places if place.namespace]
+        ),
         places=_largest(places),
         complete=complete,
     )

@@ -54,7 +54,7 @@ def aggregated(api_services: Iterable[Mapping[str, Any]]) -> list[dict[str, Any]
 
 
 def _aggregated(item: Mapping[str, Any]) -> dict[str, Any]:
-    conditions = {one["type"]: one for one in item.get("status", {}).get("conditions", [])}
+    conditions = {condition["type"]: condition for condition in item.get("status", {}).get("conditions", [])}
     available = conditions.get("Available", {})
     return {
         "name": item["metadata"]["name"],

@@ -52,7 +52,9 @@ def parse(manifest: str, text: str) -> Pod | None:
     metadata, spec = _mapping(document.get("metadata")), _mapping(document.get("spec"))
     if document.get("kind") != "Pod" or not metadata.get("name"):
         return None
-    volumes = {str(one.get("name")): _mapping(one.get("hostPath")).get("path") for one in _items(spec, "volumes")}
+    volumes = {
+        str(volume.get("name")): _mapping(volume.get("hostPath")).get("path") for volume in _items(spec, "volumes")
+    }
     containers = [
         _container(entry, volumes, init=key == "initContainers")
         for key in ("containers", "initContainers")

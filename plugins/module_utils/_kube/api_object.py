@@ -58,9 +58,17 @@ def container_statuses(pod: Mapping[str, Any] | None) -> list[Mapping[str, Any]]
 
 def unready_reason(pod: Mapping[str, Any]) -> str:
     """Why a Pod is not Ready: what its containers wait for, or else the message of the first false condition."""
-    waiting = [(one["name"], one["state"]["waiting"]) for one in container_statuses(pod) if "waiting" in one["state"]]
+    waiting = [
+        (container["name"], container["state"]["waiting"])
+        for container in container_statuses(pod)
+        if "waiting" in container["state"]
+    ]
     reasons = "; ".join(f"{name}: {state.get('message') or state.get('reason')}" for name, state in waiting)
-    messages = (one["message"] for one in _status(pod, "conditions") if one["status"] != "True" and one.get("message"))
+    messages = (
+        condition["message"]
+        for condition in _status(pod, "conditions")
+        if condition["status"] != "True" and condition.get("message")
+    )
     return reasons or next(messages, "it is not ready")
 
 
@@ -71,8 +79,8 @@ def _status(found: Mapping[str, Any] | None, name: str) -> list[Mapping[str, Any
 def is_tolerated(taint: Mapping[str, Any], tolerations: Iterable[Mapping[str, Any]]) -> bool:
     """As ToleratesTaint in k8s.io/api/core/v1/toleration.go."""
     return any(
-        each.get("effect") in (None, "", taint["effect"])
-        and each.get("key") in (None, "", taint["key"])
-        and (each.get("operator") == "Exists" or each.get("value", "") == taint.get("value", ""))
-        for each in tolerations
+        toleration.get("effect") in (None, "", taint["effect"])
+        and toleration.get("key") in (None, "", taint["key"])
+        and (toleration.get("operator") == "Exists" or toleration.get("value", "") == taint.get("value", ""))
+        for toleration in tolerations
     )

@@ -81,7 +81,11 @@ def value(item: Mapping[str, Any], field: str) -> str:
 
 def texts(values: Sequence[Any]) -> list[str]:
     """Return expected values as text. YAML reads the status True of a condition as a boolean, so that matches both."""
-    return [text for one in values for text in ((_text(one), str(one)) if isinstance(one, bool) else (_text(one),))]
+    return [
+        text
+        for given in values
+        for text in ((_text(given), str(given)) if isinstance(given, bool) else (_text(given),))
+    ]
 
 
 def _text(found: Any) -> str:
@@ -120,7 +124,7 @@ def waited(found: Sequence[str], seconds: float) -> str:
 
 
 def _lasts(found: Sequence[str]) -> bool:
-    return any(isinstance(one, Lasting) for one in found)
+    return any(isinstance(observation, Lasting) for observation in found)
 
 
 def _objects(api: ApiClient, condition: Condition) -> list[dict[str, Any]]:
@@ -150,7 +154,7 @@ def _unmet(
             stale = heartbeats.setdefault(f"{label} {condition.heartbeat_field}", beat) == beat
             is_current = not stale
         if found not in condition.expected:
-            expected = " or ".join(one or "unset" for one in condition.expected)
+            expected = " or ".join(accepted or "unset" for accepted in condition.expected)
             checks = _ceph_checks(item, condition)
             text = f"{label}: {condition.field} is {found or 'unset'}, expected {expected}{_reasons(checks)}"
             # An older status may show a flag that is gone. With other checks, it may be too early to unset it.

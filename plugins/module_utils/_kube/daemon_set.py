@@ -94,7 +94,9 @@ class DaemonSet:
 
     def log(self, pod: Object) -> str:
         """The last lines of a container that has exited, as an addition to a message; empty without one."""
-        crashed = next((one["name"] for one in api_object.container_statuses(pod) if one.get("restartCount")), "")
+        crashed = next(
+            (container["name"] for container in api_object.container_statuses(pod) if container.get("restartCount")), ""
+        )
         path = object_path("pods", pod["metadata"]["name"], self.namespace)
         try:
             answer = self.api.request(f"{path}/log?container={crashed}&previous=true&tailLines=3") if crashed else None
@@ -150,6 +152,6 @@ def _observed(item: Object) -> bool:
 def _settled(pod: Object | None) -> bool:
     """Whether the pod is ready or crash looping."""
     return api_object.is_ready(pod) or any(
-        one.get("restartCount", 0) >= CRASHES and "waiting" in one["state"]
-        for one in api_object.container_statuses(pod)
+        container.get("restartCount", 0) >= CRASHES and "waiting" in container["state"]
+        for container in api_object.container_statuses(pod)
     )

@@ -78,11 +78,13 @@ def _on_host(manifest: str, path: str) -> str:
     """The host's path for one in the container, by the innermost hostPath volume; empty if there is none."""
     try:
         pod: Any = simple_yaml.parse(manifest)
-        sources = {one["name"]: one["hostPath"]["path"] for one in pod["spec"]["volumes"] if one.get("hostPath")}
+        sources = {
+            volume["name"]: volume["hostPath"]["path"] for volume in pod["spec"]["volumes"] if volume.get("hostPath")
+        }
         mounts = {
-            PurePosixPath(one["mountPath"]): PurePosixPath(sources[one["name"]], one.get("subPath", ""))
-            for one in pod["spec"]["containers"][0]["volumeMounts"]
-            if one["name"] in sources
+            PurePosixPath(mount["mountPath"]): PurePosixPath(sources[mount["name"]], mount.get("subPath", ""))
+            for mount in pod["spec"]["containers"][0]["volumeMounts"]
+            if mount["name"] in sources
         }
     except (simple_yaml.NotRead, LookupError, TypeError, AttributeError):
         return ""  # a damaged manifest still has the flag

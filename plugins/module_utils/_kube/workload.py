@@ -62,10 +62,13 @@ def stall_cause(item: Mapping[str, Any], pods: Iterable[Mapping[str, Any]]) -> C
         and (pod["metadata"].get("deletionTimestamp") or not api_object.is_ready(pod))
     ]
     conditions = item.get("status", {}).get("conditions") or ()
-    reasons = [pending(item), *(one["message"] for one in conditions if one["type"] == "ReplicaFailure")]
+    reasons = [
+        pending(item),
+        *(condition["message"] for condition in conditions if condition["type"] == "ReplicaFailure"),
+    ]
     if not own:
         return Cause(", ".join(reasons), f"{item['kind'].lower()}/{item['metadata']['name']}")
-    pod = max(own, key=lambda one: str(one["metadata"]["creationTimestamp"]))
+    pod = max(own, key=lambda candidate: str(candidate["metadata"]["creationTimestamp"]))
     why = "it is terminating" if pod["metadata"].get("deletionTimestamp") else api_object.unready_reason(pod)
     target = f"pod/{pod['metadata']['name']}"
     return Cause(", ".join([*reasons, f"{target} on {pod['spec'].get('nodeName') or 'no node'}: {why}"]), target)

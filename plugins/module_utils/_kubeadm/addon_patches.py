@@ -49,32 +49,36 @@ def plan(
 ) -> Plan:
     """Plan to replace the workloads of these add-ons that have other patches than these entries of managed_files."""
     steps, diffs = [], []
-    for one in (one for one in addons.OBJECTS if one.group == addons.APPS and one.addon in names):
-        live, patches = api.get(one.path), _of_target(files, TARGETS[one.addon])
-        mark = _mark(json.loads(patches.get(TARGETS[one.addon] + MARK, "{}")))
+    for addon_object in (
+        candidate for candidate in addons.OBJECTS if candidate.group == addons.APPS and candidate.addon in names
+    ):
+        live, patches = api.get(addon_object.path), _of_target(files, TARGETS[addon_object.addon])
+        mark = _mark(json.loads(patches.get(TARGETS[addon_object.addon] + MARK, "{}")))
         if not live or not addons.by_kubeadm(live) or _mark(live) == mark or (patches and not mark):
             continue
-        if patched := _due(runner, api, one, live, documents):
+        if patched := _due(runner, api, addon_object, live, documents):
             wanted = replacement(patched, live, scales=any("replicas" in text for text in patches.values()))
-            data = {"path": one.path, "live": live, "wanted": wanted}
+            data = {"path": addon_object.path, "live": live, "wanted": wanted}
             edits = ", ".join(name for fields in addons.manual_fields(live).values() for name in fields)
             reason = "its kubeadm patches have changed" + (f"; manual edits are replaced: {edits}" if edits else "")
-            steps.append(Step("update", str(one), reason, data))
-            diffs.append(named_diff(str(one), _shown(live), _shown(_put(api, one.path, wanted, "&dryRun=All"))))
+            steps.append(Step("update", str(addon_object), reason, data))
+            diffs.append(
+                named_diff(str(addon_object), _shown(live), _shown(_put(api, addon_object.path, wanted, "&dryRun=All")))
+            )
     return Plan(tuple(steps), diffs=tuple(diffs))
 
 
 def _due(
-    runner: Runner, api: ApiClient, one: addons.Object, live: Item, documents: Sequence[config.Document]
+    runner: Runner, api: ApiClient, addon_object: addons.Object, live: Item, documents: Sequence[config.Document]
 ) -> Item | None:
     """The patched workload. None if this kubeadm ignores the patches, or if they were applied without a mark."""
-    patched: Item = addons.printed(runner, one.addon, documents)[one.kind]
+    patched: Item = addons.printed(runner, addon_object.addon, documents)[addon_object.kind]
     if _mark(live):
         return patched if _mark(patched) != _mark(live) else None
     bare = [{name: value for name, value in document.items() if name != "patches"} for document in documents]
-    plain = addons.printed(runner, one.addon, bare)[one.kind]
+    plain = addons.printed(runner, addon_object.addon, bare)[addon_object.kind]
     # The API server normalizes quantities and drops empty values.
-    before, after = (_put(api, one.path, item, "&dryRun=All") for item in (plain, patched))
+    before, after = (_put(api, addon_object.path, item, "&dryRun=All") for item in (plain, patched))
     return patched if _mark(patched) and not is_applied(*map(_settings, (before, after, live))) else None
 
 
@@ -133,7 +137,7 @@ def _put(api: ApiClient, path: str, item: Item, query: str = "") -> Item:
 
 
 def _of_target(files: Sequence[Item], target: str) -> dict[str, str]:
-    return {name: one["content"] for one in files if (name := Path(one["path"]).name).startswith(target)}
+    return {name: file["content"] for file in files if (name := Path(file["path"]).name).startswith(target)}
 
 
 def _mark(item: Item) -> str:

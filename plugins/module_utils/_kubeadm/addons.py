@@ -73,9 +73,13 @@ def missing(
 
     workloads: if False, an add-on without its Deployment or DaemonSet was removed on purpose, and lacks nothing.
     """
-    live = {one: api.get(one.path) for one in objects if one.addon in addons}
-    ours = {one.addon for one, item in live.items() if one.group == APPS and (by_kubeadm(item) if item else workloads)}
-    return [one for one, item in live.items() if item is None and one.addon in ours]
+    live = {addon_object: api.get(addon_object.path) for addon_object in objects if addon_object.addon in addons}
+    ours = {
+        addon_object.addon
+        for addon_object, item in live.items()
+        if addon_object.group == APPS and (by_kubeadm(item) if item else workloads)
+    }
+    return [addon_object for addon_object, item in live.items() if item is None and addon_object.addon in ours]
 
 
 def by_kubeadm(item: Mapping[str, Any]) -> bool:
@@ -109,15 +113,18 @@ def written_fields(fields: Mapping[str, Any], parent: str = "") -> list[str]:
 
 def steps(objects: Sequence[Object]) -> tuple[Step, ...]:
     """The steps that recreate them (pure)."""
-    return tuple(Step(RECREATE, str(one), f"the add-on {one.addon} needs it, and it is missing") for one in objects)
+    return tuple(
+        Step(RECREATE, str(addon_object), f"the add-on {addon_object.addon} needs it, and it is missing")
+        for addon_object in objects
+    )
 
 
 def recreate(runner: Runner, api: ApiClient, objects: Sequence[Object], documents: Sequence[config.Document]) -> None:
     """Create them as kubeadm would. Its own phase would also overwrite the objects that exist."""
-    for addon in dict.fromkeys(one.addon for one in objects):
+    for addon in dict.fromkeys(addon_object.addon for addon_object in objects):
         wanted = printed(runner, addon, documents)
-        for one in (one for one in objects if one.addon == addon):
-            api.create(one.path.rpartition("/")[0] + AS_KUBEADM, wanted[one.kind])
+        for addon_object in (candidate for candidate in objects if candidate.addon == addon):
+            api.create(addon_object.path.rpartition("/")[0] + AS_KUBEADM, wanted[addon_object.kind])
 
 
 def printed(runner: Runner, addon: str, documents: Sequence[config.Document]) -> dict[str, Any]:

@@ -54,14 +54,18 @@ def probe(runner: Runner) -> dict[str, Any]:
         daemon_sets = {item["metadata"]["name"] for item in api.items(DAEMON_SETS)}
         dns = api.get(object_path("deployments", "coredns", "kube-system", "apps/v1"))
         nodes = [node(item) for item in api.items(object_path("nodes", ""))]
-        kubelets = _kubelets(api, [one["name"] for one in nodes if not one["windows"]])
+        kubelets = _kubelets(api, [listed["name"] for listed in nodes if not listed["windows"]])
         runtime_classes = api.items(object_path("runtimeclasses", "", "", "node.k8s.io/v1"))
     return {
         "runtime_classes": {
-            one["metadata"]["name"]: one["handler"] for one in runtime_classes if not classes.is_ours(one)
+            runtime_class["metadata"]["name"]: runtime_class["handler"]
+            for runtime_class in runtime_classes
+            if not classes.is_ours(runtime_class)
         },
         "kubelets": kubelets,
-        "own_kubelet_fields": _own_fields(live["kubelet"], {name for one in kubelets.values() for name in one}),
+        "own_kubelet_fields": _own_fields(
+            live["kubelet"], {name for settings in kubelets.values() for name in settings}
+        ),
         "live": live,
         "node": own_node_name(),
         "version": reconfigure.own_version().lstrip("v"),
@@ -81,8 +85,8 @@ def _kubelets(api: ApiClient, names: Iterable[str]) -> dict[str, dict[str, Any]]
     """The configuration that each kubelet runs with; empty if it does not respond."""
     get = api.within(KUBELET_SECONDS).get
     found, __ = side_by_side.read({name: partial(get, f"{object_path('nodes', name)}/proxy/configz") for name in names})
-    configs = {name: (one or {}).get("kubeletconfig", {}) for name, one in found.items()}
-    return {name: {key: one[key] for key in one if key != HEADERS} for name, one in configs.items()}
+    configs = {name: (response or {}).get("kubeletconfig", {}) for name, response in found.items()}
+    return {name: {key: settings[key] for key in settings if key != HEADERS} for name, settings in configs.items()}
 
 
 def _own_fields(cluster: str, names: Iterable[str]) -> list[str]:
@@ -112,7 +116,7 @@ def node(item: Mapping[str, Any]) -> dict[str, Any]:
 def _runtimes(item: Mapping[str, Any]) -> dict[str, list[Any]]:
     """runtimes: the node's kubeops_node_runtimes. handlers: its other ones, which containerd 1.x does not report."""
     own = classes.recorded(item)
-    reported = {one.get("name", "") for one in item.get("status", {}).get("runtimeHandlers") or ()}
+    reported = {handler.get("name", "") for handler in item.get("status", {}).get("runtimeHandlers") or ()}
     found: dict[str, list[Any]] = {
         "runtimes": [handler.entry() for handler in own],
         "handlers": sorted(reported - {"", "runc", *(handler.name for handler in own)}),

@@ -77,7 +77,7 @@ def _metadata(node: Mapping[str, Any]) -> dict[str, Any]:
 
 def addresses(endpoint_slice: Mapping[str, Any] | None) -> set[str]:
     """The addresses in an EndpointSlice (pure)."""
-    return {address for one in (endpoint_slice or {}).get("endpoints") or () for address in one["addresses"]}
+    return {address for endpoint in (endpoint_slice or {}).get("endpoints") or () for address in endpoint["addresses"]}
 
 
 @contextmanager
@@ -113,7 +113,7 @@ def withdraw(api: ApiClient, node: str, url: str, others: int, linger: float) ->
     if not (staying and owner and address):
         return False
     enforce(api, owner, address, staying)
-    servers = [api.at(f"https://{f'[{one}]' if ':' in one else one}:{urlsplit(url).port}") for one in staying]
+    servers = [api.at(f"https://{f'[{peer}]' if ':' in peer else peer}:{urlsplit(url).port}") for peer in staying]
     left = clock.monotonic()
 
     def stays_out() -> bool:
@@ -150,7 +150,7 @@ def _remove(api: ApiClient, address: str) -> bool:
     found = api.get(SLICE) or {}
     if address not in addresses(found):
         return False
-    if rest := [one for one in found["endpoints"] if address not in one["addresses"]]:
+    if rest := [endpoint for endpoint in found["endpoints"] if address not in endpoint["addresses"]]:
         unchanged = {"resourceVersion": found["metadata"]["resourceVersion"]}
         api.patch(SLICE, {"metadata": unchanged, "endpoints": rest}, MERGE_PATCH)
     return True

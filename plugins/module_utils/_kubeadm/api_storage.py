@@ -87,7 +87,7 @@ def why_no_node_lease(server: str) -> str:
         with as_kubelet() as client:
             api, headers = client.at(server).within(WRITE_SECONDS), {"Content-Type": MERGE_PATCH}
             responses = (api.request(path, "PATCH", mark, headers) for mark in marks)
-            return next(filter(None, (blocking(one) for one in responses)), "")
+            return next(filter(None, (blocking(response) for response in responses)), "")
     except KubeopsError:
         return ""  # unusable credentials or no response are faults of this node or this API server
 
@@ -133,7 +133,11 @@ def _read(api: ApiClient, passed: set[str]) -> Sequence[str]:
     with ThreadPoolExecutor(THREADS) as pool:
         try:
             # A request for a beta version would count as use of a deprecated API, and block the next upgrade.
-            roots = [_root(one["spec"]) for one in api.items(BUILT_IN) if one["spec"]["version"][1:].isdigit()]
+            roots = [
+                _root(api_service["spec"])
+                for api_service in api.items(BUILT_IN)
+                if api_service["spec"]["version"][1:].isdigit()
+            ]
             found = pool.map(lambda root: object_paths(root, api.get(root) or {}), roots)
             due = [path for paths in found for path in paths if path not in passed]
         except KubeopsError as error:

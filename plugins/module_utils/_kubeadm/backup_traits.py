@@ -99,8 +99,10 @@ def _key_names(text: str) -> list[str]:
     """Unlike encryption.parse, this accepts the files of other tools, with any resources and providers."""
     try:
         document: Any = simple_yaml.parse(text.lstrip("\ufeff"))
-        providers = [one for entry in document["resources"] for one in entry["providers"]]
-        local = [(name, one[name]) for one in providers for name in envelope.LOCAL_PROVIDERS if name in one]
+        providers = [provider for entry in document["resources"] for provider in entry["providers"]]
+        local = [
+            (name, provider[name]) for provider in providers for name in envelope.LOCAL_PROVIDERS if name in provider
+        ]
         return [f"{name}:{key['name']}" for name, provider in local for key in provider["keys"]]
     except (simple_yaml.NotRead, LookupError, TypeError):
         return []

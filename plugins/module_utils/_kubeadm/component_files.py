@@ -93,7 +93,7 @@ def install(texts: Texts) -> None:
 
 def _of_pod(pod: Settings, api_server: bool) -> Texts:
     extra = [volume for volume in pod.volumes.values() if not _OWN_VOLUME.fullmatch(volume["name"])]
-    found: Texts = {f"{one['hostPath'].rstrip('/')}/": "" for one in extra if one["pathType"] == "Directory"}
+    found: Texts = {f"{volume['hostPath'].rstrip('/')}/": "" for volume in extra if volume["pathType"] == "Directory"}
     due = [*(volume["mountPath"] for volume in extra), *_named(pod, api_server)]
     skipped = _values(pod, _ETCD_CLIENT)
     while due:

@@ -130,7 +130,7 @@ def refuse_trial(manifest: str) -> tuple[Refused, ...]:
 
 def refuse_rotation(wanted: Generated, live: Live) -> tuple[Refused, ...]:
     """The controller manager would not start with a generated manifest while ca.crt has two CAs."""
-    runs, gets = (one.manifests.get("kube-controller-manager", "") for one in (live, wanted))
+    runs, gets = (side.manifests.get("kube-controller-manager", "") for side in (live, wanted))
     stored = live.config_maps.get("kubeadm-config", {}).get("ClusterConfiguration", "")
     if not by_hand.is_of_rotation(runs) or by_hand.is_of_rotation(gets) or by_hand.is_of_rotation(stored):
         return ()  # a rotation never puts its file into the settings
@@ -311,7 +311,7 @@ def _config_maps(wanted: Generated, live: Live) -> list[Change]:
 def _own_proxy_server(wanted: Generated, live: Live) -> str:
     """kube-proxy's API server URL if it is a proxy on each node. The endpoint is then often a single node."""
     both = (wanted.config_maps, live.config_maps)
-    new, old = (kubeconfig.server(one.get("kube-proxy", {}).get(PROXY_KUBECONFIG, "")) for one in both)
+    new, old = (kubeconfig.server(config_maps.get("kube-proxy", {}).get(PROXY_KUBECONFIG, "")) for config_maps in both)
     return old if kubeconfig.bypasses(old, new) else ""
 
 

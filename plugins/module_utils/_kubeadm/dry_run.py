@@ -32,7 +32,7 @@ def run(runner: Runner, argv: Sequence[str], directory: str, timeout: float = TI
 
 def created(printed: str) -> list[Any]:
     """The objects that a dry run would create (pure)."""
-    return [simple_yaml.parse(one, simple_yaml.as_typed) for one in _CREATED.findall(printed)]
+    return [simple_yaml.parse(text, simple_yaml.as_typed) for text in _CREATED.findall(printed)]
 
 
 def collect(directory: str) -> None:

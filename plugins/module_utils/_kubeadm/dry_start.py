@@ -60,7 +60,7 @@ def _in_etcd_container(argv: Sequence[str]) -> str:
 def etcd(live: str, wanted: str, run: Callable[[Sequence[str]], str] = _in_etcd_container) -> None:
     """Raise Refusal if etcd rejects the wanted manifest's flags. Its container cannot judge those of another image."""
     old, new = _container(live), _container(wanted)
-    before, after = ([*one.get("command", ()), *one.get("args", ())] for one in (old, new))
+    before, after = ([*container.get("command", ()), *container.get("args", ())] for container in (old, new))
     # With a configuration file, etcd ignores all flags, also ETCD_STOP. Only the kubelet expands $(NAME).
     indirect = re.search(r"config.file|\$\(", str([before, after, new.get("env")]), re.IGNORECASE)
     same = all(old.get(key) == new.get(key) for key in ("image", "env"))
@@ -73,7 +73,7 @@ def etcd(live: str, wanted: str, run: Callable[[Sequence[str]], str] = _in_etcd_
 
 def _container(manifest: str) -> dict[str, Any]:
     found = (simple_yaml.top_level(manifest, "spec") or {}).get("containers") or ()
-    return next((one for one in found if one.get("name") == "etcd"), {})
+    return next((container for container in found if container.get("name") == "etcd"), {})
 
 
 def _refusal(name: str, output: str, variables: str) -> Refusal:

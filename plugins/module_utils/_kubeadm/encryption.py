@@ -76,7 +76,7 @@ def render(keys: Keys, *, audited: bool = False) -> str:
         for provider, names in groupby(keys, lambda name: name.partition(":")[0])
     ]
     if audited:
-        return FOR_AUDITS + "".join(_as_yaml(*one) for one in providers)
+        return FOR_AUDITS + "".join(_as_yaml(*provider) for provider in providers)
     listed = [{provider: {} if provider == IDENTITY else {"keys": own}} for provider, own in providers]
     document = {
         "apiVersion": "apiserver.config.k8s.io/v1",

@@ -42,11 +42,15 @@ def observe(runner: Runner, name: str, since: float) -> Attempt:
         if name == KUBELET:
             return of_log(_journal(runner, since), exited=False)
         runtime = cri.local(SECONDS)
-        own = [one for one in runtime.containers() if (one.namespace, one.name) == (containers.NAMESPACE, name)]
-        started = [one for one in own if one.began >= since]
+        own = [
+            container
+            for container in runtime.containers()
+            if (container.namespace, container.name) == (containers.NAMESPACE, name)
+        ]
+        started = [container for container in own if container.began >= since]
         if not started:
             return of_log([line for line in _journal(runner, since) if _is_about(line, name)], exited=True)
-        last = max(started, key=lambda one: (one.exited, one.began))
+        last = max(started, key=lambda container: (container.exited, container.began))
         return of_log(runtime.log(last.id), exited=last.exited)
     except KubeopsError:
         return Attempt()  # a missing log must not hide the failure

@@ -67,14 +67,16 @@ def require_spare(names: Collection[str], members: Sequence[str] = ()) -> int:
 
     def decided(peers: Sequence[Peer]) -> bool:
         found = obstacles(at_risk, peers)
-        return not found or (any(one.lasting for one in found) and clock.monotonic() - began >= FAILING_SECONDS)
+        return not found or (
+            any(obstacle.lasting for obstacle in found) and clock.monotonic() - began >= FAILING_SECONDS
+        )
 
     with admin() as api:
         peers = clock.watch(lambda: observe(api, node), decided, STARTING_SECONDS)
         if found := obstacles(at_risk, peers):
             raise Refusal(
                 f"another control plane is not ready, so {', '.join(at_risk)} must not restart on {node}",
-                seen="; ".join(one.text for one in found),
+                seen="; ".join(obstacle.text for obstacle in found),
                 fix="repair or remove that control plane first; the playbook diagnose_cluster finds the cause",
                 rule=RULE,
             )
@@ -87,7 +89,7 @@ def obstacles(names: Collection[str], peers: Sequence[Peer]) -> list[Obstacle]:
     """What forbids a restart of these components (pure). A single control plane has nothing to wait for."""
     found = [_unavailable(peer) for peer in peers] if {API_SERVER, ETCD, KUBELET} & set(names) else []
     found += [_no_standby(name, peers) for name in names if name in static_pod.LOCAL_PORTS and peers]
-    return [one for one in found if one]
+    return [obstacle for obstacle in found if obstacle]
 
 
 def _unavailable(peer: Peer) -> Obstacle | None:
@@ -120,13 +122,15 @@ def observe(api: ApiClient, without: str) -> list[Peer]:
 
     with ThreadPoolExecutor() as pool:
         peers = list(pool.map(peer, nodes))
-    doubtful = any(one.serves and obstacles(WHOLE_NODE, [one]) for one in peers)
+    doubtful = any(other.serves and obstacles(WHOLE_NODE, [other]) for other in peers)
     return by_responses(peers) if doubtful and _leases_blocked(api, without, peers) else peers
 
 
 def by_responses(peers: Sequence[Peer]) -> list[Peer]:
     """The peers, without the status of those whose API server responds (pure)."""
-    return [replace(one, not_ready="", pods=dict.fromkeys(WHOLE_NODE, READY)) if one.serves else one for one in peers]
+    return [
+        replace(peer, not_ready="", pods=dict.fromkeys(WHOLE_NODE, READY)) if peer.serves else peer for peer in peers
+    ]
 
 
 def has_expired(lease: Mapping[str, Any] | None, now: datetime) -> bool:
@@ -140,7 +144,7 @@ def has_expired(lease: Mapping[str, Any] | None, now: datetime) -> bool:
 
 def _leases_blocked(api: ApiClient, own: str, peers: Sequence[Peer]) -> bool:
     """No control plane renews its Lease, although this node's kubelet works. Only reads, for check mode."""
-    names = [own, *(one.name for one in peers)]
+    names = [own, *(peer.name for peer in peers)]
     leases = (api.get(object_path("leases", name, "kube-node-lease", "coordination.k8s.io/v1")) for name in names)
     expired = all(has_expired(lease, clock.now()) for lease in leases)
     return expired and local_health.healthy(KUBELET) and probe.own_node() is not None

@@ -93,8 +93,10 @@ def unsigned(api: ApiClient) -> list[str]:
 
 def fault(outcomes: Sequence[Outcome]) -> KubeopsError | None:
     """The problem to report: refused CSRs first, then kubelets that failed."""
-    refused = [f"{each.node} ({each.request}): {'; '.join(each.reasons)}" for each in outcomes if each.reasons]
-    failed = [f"{each.node}: {each.failure}" for each in outcomes if each.failure]
+    refused = [
+        f"{outcome.node} ({outcome.request}): {'; '.join(outcome.reasons)}" for outcome in outcomes if outcome.reasons
+    ]
+    failed = [f"{outcome.node}: {outcome.failure}" for outcome in outcomes if outcome.failure]
     seen = " | ".join([*refused, *failed])
     if refused:
         return Refusal(
@@ -217,7 +219,7 @@ def _is_of_cluster(certificate: Certificate | None) -> bool:
     if certificate is None or certificate.not_after <= clock.now():
         return False
     authorities = load.certificates(files.read_bytes(paths.CA_CERT) or b"")
-    return any(load.signed_by(certificate, one) for one in authorities)
+    return any(load.signed_by(certificate, authority) for authority in authorities)
 
 
 def _endpoint(wanted: kubelet_serving.Wanted, node: Mapping[str, Any]) -> Endpoint:

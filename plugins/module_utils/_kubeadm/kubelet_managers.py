@@ -43,7 +43,7 @@ def outdated(old: Settings, new: Settings, states: Mapping[str, str]) -> dict[st
 
 def _reason(name: str, old: Settings, new: Settings, state: str) -> str:
     field, default = POLICIES[name]
-    before, after = (field_value(one, field) or default for one in (old, new))
+    before, after = (field_value(settings, field) or default for settings in (old, new))
     if before != after:
         # A kubelet that never started with the old settings can go back without a drain.
         return "" if after in _POLICY.findall(state) else f"{field} changes from {before} to {after}"

@@ -21,14 +21,14 @@ class Settings:
 
     def flag(self, name: str) -> str:
         """The last value of a flag; empty if it is not set."""
-        return next((one.partition("=")[2] for one in reversed(self.flags) if one.startswith(f"--{name}=")), "")
+        return next((flag.partition("=")[2] for flag in reversed(self.flags) if flag.startswith(f"--{name}=")), "")
 
 
 def with_files(texts: Mapping[str, str]) -> Settings:
     """What the kubelet would start with if kubeadm's files had these texts, by path."""
     now = {path: files.read_text(path) or "" for path in (paths.KUBELET_CONFIG, paths.KUBELET_FLAGS)}
     then = {**now, **texts}
-    old, new = (environment.flags_in(one[paths.KUBELET_FLAGS]) for one in (now, then))
+    old, new = (environment.flags_in(contents[paths.KUBELET_FLAGS]) for contents in (now, then))
     return Settings(then[paths.KUBELET_CONFIG], [*new, *(flag for flag in running_flags() if flag not in old)])
 
 

@@ -143,7 +143,10 @@ def _restart(runner: Runner, pod: Pod) -> None:
 
 def _running(pod: Pod, containers: Mapping[str, cri.Container], old: Collection[str] = (), age: float = 0.0) -> bool:
     found = [containers.get(spec.name, cri.Container()) for spec in pod.containers if not spec.init]
-    return all(one.running and one.id not in old and one.began + age <= clock.now().timestamp() for one in found)
+    return all(
+        container.running and container.id not in old and container.began + age <= clock.now().timestamp()
+        for container in found
+    )
 
 
 def _await_start(runner: Runner, pod: Pod, old: Collection[str], back_off: float) -> None:

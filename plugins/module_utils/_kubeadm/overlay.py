@@ -86,7 +86,7 @@ def _are_named(items: list[Any]) -> bool:
 
 def suggestion(name: str, known: Sequence[str]) -> str:
     """The known name that was probably meant; empty where none is close."""
-    folded = {each.lower(): each for each in known}
+    folded = {field.lower(): field for field in known}
     close = difflib.get_close_matches(str(name).lower(), list(folded), n=1, cutoff=0.6)
     return folded[close[0]] if close else ""
 
@@ -130,22 +130,22 @@ class _Reader:
             return self._wrong(path, value, "a mapping")
         if kind in TYPES:
             return self.mapping(value, kind, path)
-        return {name: self.value(each, kind[1:-1], f"{path}.{name}") for name, each in value.items()}
+        return {name: self.value(child, kind[1:-1], f"{path}.{name}") for name, child in value.items()}
 
     def _list(self, value: Any, kind: str, path: str) -> Any:
         if isinstance(value, str) and kind in ("text", "number"):
             value = [part for part in re.split(r"[\s,]+", value) if part]
         if not isinstance(value, (list, tuple)):
             return self._wrong(path, value, "a list")
-        return [self.value(each, kind, f"{path}[{number}]") for number, each in enumerate(value)]
+        return [self.value(child, kind, f"{path}[{number}]") for number, child in enumerate(value)]
 
     def _flags(self, value: Any, path: str) -> Any:
         """Flags as v1beta4's list, or as v1beta3's mapping."""
         if isinstance(value, Mapping):
             value = [
-                {"name": name, "value": each}
+                {"name": name, "value": child}
                 for name, values in value.items()
-                for each in (values if isinstance(values, (list, tuple)) else [values])
+                for child in (values if isinstance(values, (list, tuple)) else [values])
             ]
         read = self._list(value, "Arg", path)
         for flag in read if isinstance(read, list) else []:

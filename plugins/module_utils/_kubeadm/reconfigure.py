@@ -192,7 +192,7 @@ def plan_revival(runner: Runner, documents: Sequence[config.Document]) -> Plan:
     refuse(drift.refuse_remaking(wanted, live))
     broken = {API_SERVER} if local_health.healthy(ETCD) else {API_SERVER, ETCD}
     if ETCD in broken:
-        own_etcd.require_same_data(*(static_pod.parse(one.manifests.get(ETCD, "")) for one in (live, wanted)))
+        own_etcd.require_same_data(*(static_pod.parse(side.manifests.get(ETCD, "")) for side in (live, wanted)))
     return drift.plan(
         generate.Generated(
             manifests={name: text for name, text in wanted.manifests.items() if name in broken},
@@ -224,7 +224,7 @@ def _config_maps(runner: Runner, steps: Sequence[Step], documents: Sequence[conf
         server = urlsplit(by_name["kube-proxy"].data.get("server", "")).netloc
         own = {"ClusterConfiguration": {"controlPlaneEndpoint": server}} if server else {}
         with command.config_file(
-            config.dump([mappings.merge(one, own.get(one["kind"], {})) for one in documents])
+            config.dump([mappings.merge(document, own.get(document["kind"], {})) for document in documents])
         ) as path:
             command.run(runner, ["init", "phase", "addon", "kube-proxy", "--config", path], PHASE_TIMEOUT)
     _restart_kube_proxy()

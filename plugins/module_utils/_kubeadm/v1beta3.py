@@ -56,8 +56,8 @@ def _parse(text: str) -> config.Document:
 
 def _convert(documents: list[config.Document], version: str) -> list[config.Document]:
     """v1beta3 has only two of the timeouts, in other places."""
-    new = [one for one in documents if one.get("apiVersion") == config.API_VERSION]
-    timeouts = {name: value for one in new for name, value in (one.get("timeouts") or {}).items()}
+    new = [source for source in documents if source.get("apiVersion") == config.API_VERSION]
+    timeouts = {name: value for source in new for name, value in (source.get("timeouts") or {}).items()}
     for name in sorted(timeouts.keys() - {config.STARTUP_TIMEOUT, "discovery"}):
         raise _unsupported(version, f"timeouts.{name} is set", REMOVE)
     converted = []

@@ -226,7 +226,7 @@ def _settings(module: Call, client: api.ApiClient, cluster: config.Cluster, node
         guard.require_spare(restarted)
     if "etcd" in restarted:
         require_safe_etcd_version(live.manifests.get("etcd", ""), wanted.manifests["etcd"])
-        old, new = (static_pod.parse(one.manifests.get("etcd", "")) for one in (live, wanted))
+        old, new = (static_pod.parse(side.manifests.get("etcd", "")) for side in (live, wanted))
         own_etcd.require_same_data(old, new)
         own_etcd.require_quota(old, new)
         dry_start.etcd(live.manifests.get("etcd", ""), wanted.manifests["etcd"])

@@ -54,7 +54,7 @@ def wait(client: ApiClient, expected: Expected, timeout: float) -> Observed:
     """Observe until all checks pass or the time is up."""
 
     def done(observed: Observed) -> bool:
-        return network.hopeless(expected, observed) or all(one.passed for one in network.checks(expected, observed))
+        return network.hopeless(expected, observed) or all(check.passed for check in network.checks(expected, observed))
 
     return clock.watch(lambda: observe(client), done, timeout, POLL_SECONDS)
 
@@ -69,8 +69,10 @@ def verify(client: ApiClient, params: dict[str, Any], check_mode: bool) -> dict[
     checks = list(network.checks(expected, observed))
     if params["test_pods"] and not check_mode:
         checks += _test(client, params, observed, checks)
-    findings = [Finding("windows_not_ready", ERROR, one.detail, one.fix, (one.node,)) for one in checks if one.fix]
-    result = {"checks": [asdict(one) for one in checks], "findings": [one.as_dict() for one in findings]}
+    findings = [
+        Finding("windows_not_ready", ERROR, check.detail, check.fix, (check.node,)) for check in checks if check.fix
+    ]
+    result = {"checks": [asdict(check) for check in checks], "findings": [finding.as_dict() for finding in findings]}
     if findings and not check_mode:
         raise KubeopsError(f"Windows nodes failed their checks:\n{table(findings)}", details=result)
     recorded = {name: model.node_from_api(node).verified_network for name, node in observed.nodes.items()}
@@ -82,7 +84,7 @@ def verify(client: ApiClient, params: dict[str, Any], check_mode: bool) -> dict[
 
 def _test(client: ApiClient, params: dict[str, Any], observed: Observed, checks: Sequence[Check]) -> list[Check]:
     """Run test pods on the nodes that have passed so far."""
-    failed = {one.node for one in checks if not one.passed}
+    failed = {check.node for check in checks if not check.passed}
     names = [name for name in params["nodes"] if name not in failed]
     if not names:
         return []

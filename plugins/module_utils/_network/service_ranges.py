@@ -51,7 +51,13 @@ def read(api: ApiClient) -> list[Range]:
 
 def extra(ranges: Iterable[Range]) -> list[str]:
     """The cluster's value of kubeops_extra_service_subnets (pure)."""
-    return sorted({one["cidr"] for one in ranges if one["name"] != DEFAULT and not one["deleted"]})
+    return sorted(
+        {
+            service_range["cidr"]
+            for service_range in ranges
+            if service_range["name"] != DEFAULT and not service_range["deleted"]
+        }
+    )
 
 
 def document(cidr: str) -> dict[str, Any]:

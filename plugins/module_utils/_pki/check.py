@@ -55,17 +55,19 @@ def check(options: Mapping[str, Any], now: datetime) -> dict[str, Any]:
     entries = certificates(layout, options["api_server_names"])
     further, unseen = extra.entries(options["paths"], entries)
     found = observe.observe(entries) + observe.missing_manifests(layout) + observe.unread_configs(layout)
-    found += [_of_cluster(_unmatched(one), layout, options["api_server_names"]) for one in observe.observe(further)]
+    found += [
+        _of_cluster(_unmatched(observed), layout, options["api_server_names"]) for observed in observe.observe(further)
+    ]
     found += [_unseen(options["paths"], unseen)] if unseen else []
     made, asked = [*served_without_file(layout), *_without_row(entries, found)], _asked(options["endpoints"])
     ports = [*(endpoint for entry in entries for endpoint in entry.endpoints), *made, *asked]
     served = all_served(ports, options["timeout"]) if options["served"] else {}
     began = processes.started(sorted({component for entry in entries for component in entry.read_once}))
     standard = policy.Standard(now, warning, critical, authorities(found), served, began, ca_warning)
-    rows = [policy.as_dict(one, policy.judge(one, standard), standard) for one in found]
+    rows = [policy.as_dict(observed, policy.judge(observed, standard), standard) for observed in found]
     offset = _clock_offset(options, now)
     wrong = _wrong_clock(offset, options["max_clock_offset"])
-    rows += [policy.as_dict(one, [reason], standard) for one, reason in wrong]
+    rows += [policy.as_dict(observed, [reason], standard) for observed, reason in wrong]
     rows += [_port(served[endpoint], standard) for endpoint in made if endpoint in served]
     rows += [_port(served[endpoint], standard, (endpoint.host,)) for endpoint in asked if endpoint in served]
     return {**summed(sorted(rows, key=policy.order)), "clock_offset": offset}
@@ -73,13 +75,13 @@ def check(options: Mapping[str, Any], now: datetime) -> dict[str, Any]:
 
 def authorities(found: Iterable[observe.Found]) -> dict[str, Sequence[Certificate]]:
     """Every expected CA by entry name; the first file wins if there are several."""
-    known = [one for one in found if one.entry.use == CA and one.certificates]
-    return {one.entry.name: one.certificates for one in reversed(known)}
+    known = [observed for observed in found if observed.entry.use == CA and observed.certificates]
+    return {observed.entry.name: observed.certificates for observed in reversed(known)}
 
 
 def _without_row(entries: Iterable[Entry], found: Iterable[observe.Found]) -> list[Endpoint]:
     """Ports of optional entries whose file is missing: the served certificate is still checked."""
-    seen = {one.file.path for one in found}
+    seen = {observed.file.path for observed in found}
     return [endpoint for entry in entries if entry.path not in seen for endpoint in entry.endpoints]
 
 

@@ -65,7 +65,7 @@ def parse(unit: str, text_of: Reader) -> EtcdSettings | None:
 
 def _with_drop_ins(name: str, directories: Sequence[str], path: str) -> str:
     drop_ins = [str(found) for top in directories for found in sorted(Path(top, f"{name}.d").glob("*.conf"))]
-    return "\n".join(_text(each) for each in (path, *drop_ins))
+    return "\n".join(_text(file) for file in (path, *drop_ins))
 
 
 def _argv(lines: Sequence[tuple[str, str]], environment: Mapping[str, str]) -> list[str]:

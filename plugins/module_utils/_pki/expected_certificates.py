@@ -243,9 +243,9 @@ def _with_read_once(entry: Entry, kubelet_ca: str) -> Entry:
 def authorities(entries: Sequence[Entry]) -> dict[str, Entry]:
     """Return each CA by its name: of several files the one with a key beside it, else the first."""
     found: dict[str, Entry] = {}
-    for each in sorted(entries, key=lambda entry: not entry.key_path):
-        if each.use == CA:
-            found.setdefault(each.name, each)
+    for candidate in sorted(entries, key=lambda entry: not entry.key_path):
+        if candidate.use == CA:
+            found.setdefault(candidate.name, candidate)
     return found
 
 

@@ -36,8 +36,8 @@ def entries(patterns: Sequence[str], known: Sequence[Entry]) -> tuple[list[Entry
     """
     taken = {path for entry in known for path in (entry.path, entry.key_path)}
     expanded = {pattern: _expand(pattern) for pattern in patterns}
-    met = [each for several in expanded.values() for each in several]
-    paths = dict(sorted(met, key=lambda each: not each[1]))  # a name counts more than a search
+    met = [pair for several in expanded.values() for pair in several]
+    paths = dict(sorted(met, key=lambda pair: not pair[1]))  # a name counts more than a search
     wanted = sorted(path for path in paths if path not in taken)
     found = [entry for path in wanted[:MAX_FILES] for entry in _entry(path, searched=paths[path])]
     keys, seen = {entry.key_path for entry in found}, {entry.path for entry in found}.union(taken, wanted[MAX_FILES:])
@@ -69,7 +69,7 @@ def form_of(path: str, data: bytes) -> str:
         return KEY
     if labels:
         return ""
-    if _KIND.search(data) or all(each.search(data) for each in _LISTS) or path.endswith(KUBECONFIG_SUFFIXES):
+    if _KIND.search(data) or all(pattern.search(data) for pattern in _LISTS) or path.endswith(KUBECONFIG_SUFFIXES):
         return KUBECONFIG
     if path.endswith(".key"):
         return KEY

@@ -363,9 +363,9 @@ def _private_key(pem: bytes) -> PrivateKey:
     return key
 
 
-def _same_public(one: Any, other: Any) -> bool:
+def _same_public(key: Any, other: Any) -> bool:
     form = (serialization.Encoding.DER, serialization.PublicFormat.SubjectPublicKeyInfo)
-    return bool(one.public_bytes(*form) == other.public_bytes(*form))
+    return bool(key.public_bytes(*form) == other.public_bytes(*form))
 
 
 def _whole_second(moment: datetime) -> datetime:

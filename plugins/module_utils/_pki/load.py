@@ -101,7 +101,7 @@ def anchors(certificates: Sequence[Certificate], authorities: Sequence[Certifica
     for other in certificates[1:]:
         if other.is_ca and signed_by(chain[-1], other):
             chain.append(other)
-    return [authority for authority in authorities if any(signed_by(each, authority) for each in chain)]
+    return [authority for authority in authorities if any(signed_by(link, authority) for link in chain)]
 
 
 def _blocks_or_der(data: bytes, *labels: str) -> list[bytes]:

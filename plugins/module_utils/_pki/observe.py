@@ -240,8 +240,8 @@ def _users(entry: Entry, file: File, config: Kubeconfig) -> list[Found]:
     several = []
     for position, user in enumerate(users):
         named = entry if position == 0 else replace(entry, name=f"{entry.name}#{user.name}")
-        one = _user(replace(named, key_required=True), file, user)
-        several.append(_add_access(one, file, config.cluster_of(user.name)))
+        observed = _user(replace(named, key_required=True), file, user)
+        several.append(_add_access(observed, file, config.cluster_of(user.name)))
     return several
 
 
@@ -334,9 +334,9 @@ def _config(text: str) -> dict[str, Any]:
 def kubelet(text: str, flags: Sequence[str] = (), drop_ins: Sequence[str] = ()) -> Kubelet:
     """A kubelet's certificate settings: flags override drop-ins, which override the configuration file."""
     values: dict[str, Any] = {}
-    for each in (text, *drop_ins):
+    for source in (text, *drop_ins):
         with contextlib.suppress(simple_yaml.NotRead):
-            values = _over(values, _config(each))
+            values = _over(values, _config(source))
     authentication = values.get("authentication")
     x509 = authentication.get("x509") if isinstance(authentication, dict) else None
 

@@ -324,9 +324,13 @@ def missed(found: Found, component: str, began: float) -> bool:
         # A link points to a certificate that the kubelet obtained itself and already uses.
         linked = found.file.real_path != found.file.path
         return not linked and found.file.modified > began + BOOTSTRAP_SECONDS
-    if component == "etcd" and found.entry.managed_by != KUBEADM and any(one.is_ca for one in found.certificates):
+    if (
+        component == "etcd"
+        and found.entry.managed_by != KUBEADM
+        and any(certificate.is_ca for certificate in found.certificates)
+    ):
         # A control plane that joins gets the CA of an external etcd once more, from kubeadm.
-        return any(one.not_before.timestamp() > began for one in found.certificates)
+        return any(certificate.not_before.timestamp() > began for certificate in found.certificates)
     return _written(found, component) > began + CLOCK_SECONDS
 
 
@@ -469,7 +473,9 @@ def _serving(found: Found, leaf: Certificate, standard: Standard) -> Iterator[Re
 def as_dict(found: Found, reasons: Sequence[Reason], standard: Standard) -> dict[str, Any]:
     """One entry of the module's result."""
     leaf = found.leaf
-    served = [_served(standard.served[one], leaf) for one in found.entry.endpoints if one in standard.served]
+    served = [
+        _served(standard.served[endpoint], leaf) for endpoint in found.entry.endpoints if endpoint in standard.served
+    ]
     return {
         "name": found.entry.name,
         "path": found.file.path,

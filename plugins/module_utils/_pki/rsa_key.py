@@ -22,7 +22,7 @@ def public_numbers(der: bytes) -> tuple[int, int] | None:
         at = start + (size if size < 0x80 else int.from_bytes(der[at + 2 : start], "big"))
         numbers.append(int.from_bytes(der[start:at], "big"))
     version, n, e, d, p, q, dp, dq, inverse = numbers
-    integers = (_encoded(INTEGER, one.to_bytes(one.bit_length() // 8 + 1, "big")) for one in numbers)
+    integers = (_encoded(INTEGER, number.to_bytes(number.bit_length() // 8 + 1, "big")) for number in numbers)
     if der != _encoded(SEQUENCE, b"".join(integers)) or version or min(p, q, e) < 3 or p * q != n:
         return None
     found = (d % (p - 1), d % (q - 1), e * dp % (p - 1), e * dq % (q - 1), q * inverse % p)

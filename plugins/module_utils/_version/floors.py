@@ -128,7 +128,7 @@ def _etcd(
     least = oldest_external_etcd(target, catalogue)
     for place, version in observed.external_etcd.items():
         running = numbers(str(version))
-        since = next((one.minor for one in catalogue.releases if running < one.etcd), target.line)
+        since = next((release.minor for release in catalogue.releases if running < release.etcd), target.line)
         yield from _member(place, running, {min(since, target.line): too_old(running, least)})
     for node, version in observed.running(ETCD):
         running = numbers(str(version))

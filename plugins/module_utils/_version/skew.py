@@ -98,7 +98,7 @@ def verdicts(observed: Observation, catching_up: bool = False, target: KubeVersi
         ),
     ]
     unknown = "" if servers else "no API server version is known"
-    return [verdict(one.rule, one.title, one.source, one.findings, unknown) for one in found]
+    return [verdict(result.rule, result.title, result.source, result.findings, unknown) for result in found]
 
 
 def _apiservers(observed: Observation, servers: list[KubeVersion]) -> Iterator[Finding]:

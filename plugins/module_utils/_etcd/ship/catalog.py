@@ -53,7 +53,7 @@ class Catalog:
                     failed.append(f"{folder.label}: {error.what} ({error.seen})")
                 else:
                     return folder
-        older = [one.path for one in self.entries if one.taken_at < entry.taken_at]
+        older = [other.path for other in self.entries if other.taken_at < entry.taken_at]
         fix = "fix the error and run again" + (f", or name the previous snapshot, {older[-1]}" if older else "")
         raise KubeopsError(f"no intact copy of {entry.path} could be downloaded", "; ".join(failed), fix)
 

@@ -138,7 +138,7 @@ class Client:
         )
 
     def _routes(self) -> list[str]:
-        return sorted(self.machine_proxy.routes(self.url, self.own_proxy), key=lambda one: one != self._last_route)
+        return sorted(self.machine_proxy.routes(self.url, self.own_proxy), key=lambda route: route != self._last_route)
 
     def _request(
         self, method: str, url: str, headers: Mapping[str, str], payload: Payload, into: IO[bytes] | None

@@ -193,7 +193,7 @@ def _expect_successor(
     if not going:
         return
     (own,) = snapshot_store.named([Path(path).name])
-    before = [each for each in retention.of_cluster(present, own.cluster_name) if each.taken_at < own.taken_at]
+    before = [other for other in retention.of_cluster(present, own.cluster_name) if other.taken_at < own.taken_at]
     reached = _revision(path, Path(path + snapshot.MANIFEST_SUFFIX).read_bytes())
     for entry in dict.fromkeys((*going, *before[-1:])):
         try:

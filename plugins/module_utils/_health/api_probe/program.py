@@ -245,7 +245,7 @@ def run(
     """
     writing, start, number = threading.Lock(), time.monotonic(), 0
 
-    def one(wanted: str) -> None:
+    def timed_request(wanted: str) -> None:
         kind = WRITE if wanted == WRITE and writing.acquire(blocking=False) else READ
         began = time.monotonic()
         try:
@@ -258,7 +258,7 @@ def run(
 
     with ThreadPoolExecutor(max_workers=int(rate * 10)) as pool:
         while not stop.wait(max(0.0, start + number / rate - time.monotonic())):
-            pool.submit(one, WRITE if writes and number % 2 else READ)
+            pool.submit(timed_request, WRITE if writes and number % 2 else READ)
             number += 1
             if path and number % int(rate) == 0:
                 write(path, account)

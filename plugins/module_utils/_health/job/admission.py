@@ -65,14 +65,14 @@ def check(api: ApiClient) -> dict[str, Any]:
         groups.setdefault(culprit(results[write], write.namespace), []).append(write)
     rejections = []
     for key, own in groups.items():
-        failed = [one for one in events if culprit(one.get("message", ""), one["metadata"]["namespace"]) == key]
+        failed = [event for event in events if culprit(event.get("message", ""), event["metadata"]["namespace"]) == key]
         confirmed = bool(failed) or _denies_everything(api, own, results[own[0]])
         rejections.append(
             {
                 **_located(api, *key),
                 "blocks": list(dict.fromkeys(write.what for write in own)),
                 "message": sample.short(results[own[0]]),
-                "workloads": sorted({"{kind} {name}".format(**one["involvedObject"]) for one in failed})[:3],
+                "workloads": sorted({"{kind} {name}".format(**event["involvedObject"]) for event in failed})[:3],
                 "outage": is_outage(own, results, confirmed),
             }
         )
@@ -173,7 +173,9 @@ def _denies_everything(api: ApiClient, rejected: Sequence[Write], message: str) 
     if not named or len({write.namespace for write in rejected}) == 1:
         return False
     spec = (api.get(object_path("validatingadmissionpolicies", named[1], group=ADMISSION)) or {}).get("spec", {})
-    return not spec.get("matchConditions") and any(one["expression"] == "false" for one in spec.get("validations", ()))
+    return not spec.get("matchConditions") and any(
+        validation["expression"] == "false" for validation in spec.get("validations", ())
+    )
 
 
 def _located(api: ApiClient, kind: str, name: str, namespace: str) -> dict[str, str]:
@@ -185,8 +187,10 @@ def _located(api: ApiClient, kind: str, name: str, namespace: str) -> dict[str, 
                 if any(hook["name"] == name for hook in item.get("webhooks") or ()):
                     found["configuration"] = f"{resource} {item['metadata']['name']}"
     elif kind == "LimitRange":
-        ranges = [one["metadata"] for one in api.items(object_path("limitranges", "", namespace))]
-        found["name"] = max(ranges, key=lambda one: one["creationTimestamp"], default={"name": ""})["name"]
+        ranges = [limit_range["metadata"] for limit_range in api.items(object_path("limitranges", "", namespace))]
+        found["name"] = max(ranges, key=lambda limit_range: limit_range["creationTimestamp"], default={"name": ""})[
+            "name"
+        ]
     elif kind == "PodSecurity":
         labels = (api.get(object_path("namespaces", namespace)) or {}).get("metadata", {}).get("labels", {})
         found["level"] = labels.get(ENFORCE, "")

@@ -51,7 +51,7 @@ def ready(api: ApiClient) -> dict[str, ApiClient]:
 def kubelets(api: ApiClient) -> dict[str, Any]:
     """Tests the connection that kubectl logs and exec use, from each API server to each Ready Node."""
     servers = ready(api)
-    nodes = [one["metadata"]["name"] for one in api.items(object_path("nodes", "")) if api_object.is_ready(one)]
+    nodes = [node["metadata"]["name"] for node in api.items(object_path("nodes", "")) if api_object.is_ready(node)]
 
     def test(pair: tuple[str, str]) -> str | None:
         server, path = servers[pair[0]].within(KUBELET_SECONDS), object_path("nodes", pair[1])
@@ -88,16 +88,18 @@ def tokens(api: ApiClient) -> dict[str, Any]:
     results = sample.attempt(test, list(product(issued, servers)))
     return {
         "tested": len({server for _issuer, server in results}),
-        "failures": [{"issuer": one[0], "server": one[1], "error": error} for one, error in results.items() if error],
+        "failures": [
+            {"issuer": pair[0], "server": pair[1], "error": error} for pair, error in results.items() if error
+        ],
     }
 
 
 def groups(api: ApiClient) -> dict[str, Any]:
     """Lists a few objects of each API group. That fails if they cannot be decrypted, decoded or converted."""
     discovered = api_object.items(api.send("GET", "/apis", headers={"Accept": DISCOVERY}))
-    registered = {one["metadata"]["name"]: one for one in api.items(API_SERVICES)}
+    registered = {api_service["metadata"]["name"]: api_service for api_service in api.items(API_SERVICES)}
     paths = {name: object_path(name, "") for name in ("secrets", "configmaps")}
-    paths.update(one for group in discovered for one in _lists(group, registered))
+    paths.update(listing for group in discovered for listing in _lists(group, registered))
     client = uncached(api, sample.REQUEST_SECONDS)
 
     def test(name: str) -> str | None:
@@ -127,10 +129,14 @@ def _lists(group: Item, registered: Mapping[str, Item]) -> Iterator[tuple[str, s
         version = preferred["version"]
         labels = registered.get(f"{version}.{name}", {}).get("metadata", {}).get("labels") or {}
         managed = labels.get("kube-aggregator.kubernetes.io/automanaged")
-        resources = [one["resource"] for one in preferred.get("resources", ()) if "list" in (one.get("verbs") or ())]
+        resources = [
+            resource["resource"]
+            for resource in preferred.get("resources", ())
+            if "list" in (resource.get("verbs") or ())
+        ]
         if managed != "true":
             resources = resources[:1] if managed and version[1:].isdigit() else []
-        yield from ((f"{one}.{name}", f"/apis/{name}/{version}/{one}") for one in resources)
+        yield from ((f"{resource}.{name}", f"/apis/{name}/{version}/{resource}") for resource in resources)
 
 
 def _converter(api: ApiClient, error: str) -> dict[str, Any]:

@@ -41,8 +41,8 @@ def leases(api: ApiClient) -> list[dict[str, Any]]:
             found.append({"name": name, "holder": holder, "renewed": spec.get("renewTime"), "blocked": blocked})
     if found:
         time.sleep(RENEWAL_SECONDS)  # the leader's clock may differ from this node's
-    now = {one["name"]: (uncached(api).get(paths[one["name"]]) or {}).get("spec", {}) for one in found}
-    return [one for one in found if now[one["name"]].get("renewTime") == one["renewed"]]
+    now = {lease["name"]: (uncached(api).get(paths[lease["name"]]) or {}).get("spec", {}) for lease in found}
+    return [lease for lease in found if now[lease["name"]].get("renewTime") == lease["renewed"]]
 
 
 def steady_leader(api: ApiClient) -> str:
@@ -56,10 +56,10 @@ def _should_lead(api: ApiClient, name: str) -> bool:
     """False if the component does not use this Lease, or if it has only just started."""
     pods = [pod for pod in api.items(STATIC_PODS) if pod["metadata"]["labels"].get("component") == name]
     flags = [flag for pod in pods for flag in pod["spec"]["containers"][0].get("command", ())]
-    states = [one.get("state", {}) for pod in pods for one in pod["status"].get("containerStatuses", ())]
-    starting = any(age(one["running"].get("startedAt")) < STALE_SECONDS for one in states if "running" in one)
+    states = [container.get("state", {}) for pod in pods for container in pod["status"].get("containerStatuses", ())]
+    starting = any(age(state["running"].get("startedAt")) < STALE_SECONDS for state in states if "running" in state)
     return not starting and not any(
-        one.startswith(("--leader-elect=false", "--leader-elect-resource")) for one in flags
+        flag.startswith(("--leader-elect=false", "--leader-elect-resource")) for flag in flags
     )
 
 
@@ -74,20 +74,29 @@ def _workloads(api: ApiClient) -> Iterator[str]:
     for kind in ("Deployment", "ReplicaSet"):
         listed = api.get(f"{object_path(f'{kind.lower()}s', '', group=APPS)}?limit={MAX_WORKLOADS}") or {}
         items = listed.get("items") or ()
-        writes = [one for item in items for one in item["metadata"].get("managedFields", ())]
-        active = any(one.get("subresource") == "status" and age(one.get("time")) < IGNORED_SECONDS for one in writes)
+        writes = [write for item in items for write in item["metadata"].get("managedFields", ())]
+        active = any(
+            write.get("subresource") == "status" and age(write.get("time")) < IGNORED_SECONDS for write in writes
+        )
         for item in () if active or listed["metadata"].get("continue") else items:
             status = item["status"]
             behind = status.get("observedGeneration", 0) < item["metadata"]["generation"]
-            refused = any(one.get("reason") == "ReplicaSetCreateError" for one in status.get("conditions", ()))
+            refused = any(
+                condition.get("reason") == "ReplicaSetCreateError" for condition in status.get("conditions", ())
+            )
             if behind and not refused and age(last_change(item)[1]) > IGNORED_SECONDS:
                 yield f"{kind} {sample.label(item)}"
 
 
 def _pods(api: ApiClient) -> list[str]:
     pods = [pod for pod in sample.pods(api) if pod["spec"].get("schedulerName") == "default-scheduler"]
-    decisions = [one for pod in pods for one in pod["status"].get("conditions", ()) if one["type"] == "PodScheduled"]
-    if any(0 < age(one.get("lastTransitionTime")) < IGNORED_SECONDS for one in decisions):
+    decisions = [
+        condition
+        for pod in pods
+        for condition in pod["status"].get("conditions", ())
+        if condition["type"] == "PodScheduled"
+    ]
+    if any(0 < age(decision.get("lastTransitionTime")) < IGNORED_SECONDS for decision in decisions):
         return []
     return [
         f"Pod {sample.label(pod)}"

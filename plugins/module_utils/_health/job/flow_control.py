@@ -50,8 +50,10 @@ def starved(api: ApiClient) -> list[Starved]:
     """Default FlowSchemas are not tested. With those, HTTP 429 means only that the API server is busy."""
     every = api.items(SCHEMAS)
     levels = api.items(SCHEMAS.replace("flowschemas", "prioritylevelconfigurations"))
-    own_levels = {one["metadata"]["name"] for one in levels if not _is_default(one)}
-    schemas = {one["metadata"]["uid"]: one for one in every if not _is_default(one) or _level(one) in own_levels}
+    own_levels = {level["metadata"]["name"] for level in levels if not _is_default(level)}
+    schemas = {
+        schema["metadata"]["uid"]: schema for schema in every if not _is_default(schema) or _level(schema) in own_levels
+    }
     client = replace(uncached(api, sample.REQUEST_SECONDS), retries=False)
 
     def test(attempt: tuple[str, tuple[str, str]]) -> str | None:
@@ -68,8 +70,13 @@ def starved(api: ApiClient) -> list[Starved]:
     confirmed = {uid for uid, attempt in examples.items() if test(attempt) == uid}
     rejected = {attempt: uid for attempt, uid in first.items() if uid in confirmed}
     return [
-        Starved(schema=one["metadata"]["name"], level=_level(one), users=users, only_system=_is_only_for_system(one))
-        for uid, one in schemas.items()
+        Starved(
+            schema=schema["metadata"]["name"],
+            level=_level(schema),
+            users=users,
+            only_system=_is_only_for_system(schema),
+        )
+        for uid, schema in schemas.items()
         if (users := sorted({user for (user, __), schema in rejected.items() if schema == uid}))
     ]
 
@@ -85,9 +92,10 @@ def _level(schema: Item) -> str:
 def _is_only_for_system(schema: Item) -> bool:
     subjects = [subject for rule in schema["spec"].get("rules", ()) for subject in rule["subjects"]]
     names = (
-        one.get("user", {}).get("name") or "system:serviceaccount:{namespace}:{name}".format(**one["serviceAccount"])
-        if one["kind"] != "Group"
+        subject.get("user", {}).get("name")
+        or "system:serviceaccount:{namespace}:{name}".format(**subject["serviceAccount"])
+        if subject["kind"] != "Group"
         else ""
-        for one in subjects
+        for subject in subjects
     )
     return not _is_default(schema) and all(name in USERS for name in names)

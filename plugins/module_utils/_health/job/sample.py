@@ -49,7 +49,7 @@ def running(api: ApiClient) -> list[dict[str, Any]]:
 def pods(api: ApiClient) -> list[dict[str, Any]]:
     """The running pods of the pod network, and a sample of the pending and the finished ones."""
     others = ("status.phase%3DPending", "status.phase%21%3DPending%2Cstatus.phase%21%3DRunning")
-    paths = (f"{object_path('pods', '')}?limit={LIMIT}&fieldSelector={one}" for one in others)
+    paths = (f"{object_path('pods', '')}?limit={LIMIT}&fieldSelector={selector}" for selector in others)
     return [*running(api), *(pod for path in paths for pod in api.items(path, WAITING_FIELDS))]
 
 

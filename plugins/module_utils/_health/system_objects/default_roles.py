@@ -90,7 +90,7 @@ def objects() -> Iterator[tuple[Key, Item]]:
     cluster_wide = (("", name, name, subject, needs) for name, (subject, needs) in CLUSTER_ROLES.items())
     for namespace, role, name, subject, needs in (*cluster_wide, *ROLES):
         kind = "Role" if namespace else "ClusterRole"
-        yield Key(kind, role, namespace), {"rules": [_rule(*one.split()) for one in needs.split(",")]}
+        yield Key(kind, role, namespace), {"rules": [_rule(*need.split()) for need in needs.split(",")]}
         if subject:
             key = Key(f"{kind}Binding", name, namespace)
             yield key, binding(key, role, _subject(*subject.split()))

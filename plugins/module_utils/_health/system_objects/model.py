@@ -89,7 +89,9 @@ class Fault:
 def last_change(item: Item | None) -> tuple[str, str]:
     """The client that last set a field, and when. The API server does not record who removes one."""
     entries = (item or {}).get("metadata", {}).get("managedFields") or ()
-    changes = [(one.get("manager", ""), one.get("time", "")) for one in entries if one.get("subresource") != "status"]
+    changes = [
+        (entry.get("manager", ""), entry.get("time", "")) for entry in entries if entry.get("subresource") != "status"
+    ]
     return max(changes, key=lambda change: change[1], default=("", ""))
 
 

@@ -26,7 +26,7 @@ def faults(runner: Runner, client: ApiClient, documents: Sequence[config.Documen
     """The faults, in the order of their repair. documents: the inventory's, for settings that the cluster has lost."""
     api = ClusterState.of(client)
     stored = stored_configuration(api)
-    components = [one for one in documents if one["kind"] in COMPONENTS]
+    components = [document for document in documents if document["kind"] in COMPONENTS]
     wanted = from_kubeadm.objects(runner, api.url, stored or _substitute(api, documents), components)
     # Without any configuration, the add-ons' images and addresses are unknown.
     known = [name for name, key in addon_probe.WORKLOADS.items() if key in wanted and (stored or documents)]
@@ -50,7 +50,7 @@ def stored_configuration(api: ApiClient) -> str:
 
 def _substitute(api: ApiClient, documents: Sequence[config.Document]) -> str:
     """The inventory's ClusterConfiguration, or the defaults, with the version that is running."""
-    by_kind = {one["kind"]: one for one in documents}
+    by_kind = {document["kind"]: document for document in documents}
     skipped = by_kind.get("InitConfiguration", {}).get("skipPhases", ())
     parts = {"dns": "addon/coredns", "proxy": "addon/kube-proxy"}
     known = {

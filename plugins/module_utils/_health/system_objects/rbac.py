@@ -47,7 +47,7 @@ def faults(api: ApiClient, by_kubeadm: Mapping[Key, Item]) -> Iterator[Fault]:
     """The repair of kubeadm's objects only adds, so it keeps rules and subjects that someone else has added."""
     wanted = {key: item for key, item in (*by_kubeadm.items(), *default_roles.objects()) if "Role" in key.kind}
     kinds = {key._replace(name="") for key in wanted}
-    live = {kind._replace(name=one["metadata"]["name"]): one for kind in kinds for one in api.items(kind.path)}
+    live = {kind._replace(name=item["metadata"]["name"]): item for kind in kinds for item in api.items(kind.path)}
     for key in wanted:
         own = live.get(key)
         if key not in by_kubeadm and own and _is_intended(key, own):
@@ -65,7 +65,9 @@ def faults(api: ApiClient, by_kubeadm: Mapping[Key, Item]) -> Iterator[Fault]:
 def _is_intended(key: Key, live: Item) -> bool:
     """Whether a default object has the rules that the API server wrote, or was restricted in the documented way."""
     metadata = live["metadata"]
-    writers = [one.get("manager") for one in metadata.get("managedFields", ()) if "f:rules" in one.get("fieldsV1", {})]
+    writers = [
+        entry.get("manager") for entry in metadata.get("managedFields", ()) if "f:rules" in entry.get("fieldsV1", {})
+    ]
     protected = (metadata.get("annotations") or {}).get(default_roles.AUTOUPDATE) == "false"
     for_users = not key.name.startswith(("system:controller:", "system:kube-", "system:node-", "system:volume-"))
     return "kube-apiserver" in writers or (protected and for_users)
@@ -86,16 +88,18 @@ def _binding(_api: ApiClient, key: Key, live: Item | None, wanted: Mapping[Key, 
         difference = f"refers to {live['roleRef']['name']} instead of {role.name}"
     elif live:
         present = live.get("subjects") or []
-        subjects = [one for one in subjects if _identity(one) not in map(_identity, present)]
-        difference = f"lacks the subject {', '.join(one['name'] for one in subjects)}"
+        subjects = [subject for subject in subjects if _identity(subject) not in map(_identity, present)]
+        difference = f"lacks the subject {', '.join(subject['name'] for subject in subjects)}"
         new = {**live, "subjects": [*present, *subjects]}
     return Comparison(difference, new, product(subjects, [key.namespace], permissions(wanted.get(role))))
 
 
 def _role(api: ApiClient, key: Key, live: Item | None, wanted: Mapping[Key, Item]) -> Comparison:
     granted = set(permissions(live))
-    lacking = [one for one in permissions(wanted[key]) if one not in granted]
-    needs = ((subject, namespace, one) for one in lacking for subject, namespace in _bound(api, key, wanted))
+    lacking = [permission for permission in permissions(wanted[key]) if permission not in granted]
+    needs = (
+        (subject, namespace, permission) for permission in lacking for subject, namespace in _bound(api, key, wanted)
+    )
     if live is None:
         return Comparison(MISSING, wanted[key], needs)
     rules = live.get("rules") or []

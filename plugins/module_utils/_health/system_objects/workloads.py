@@ -53,9 +53,12 @@ def pod_spec(workload: Item) -> Any:
 def references(workload: Item) -> set[Key]:
     """The ServiceAccount and the ConfigMaps that its pods need."""
     spec = pod_spec(workload)
-    maps = [one["configMap"] for one in spec.get("volumes", ()) if "configMap" in one]
+    maps = [volume["configMap"] for volume in spec.get("volumes", ()) if "configMap" in volume]
     account = Key("ServiceAccount", spec.get("serviceAccountName", "default"), NAMESPACE)
-    return {account, *(Key("ConfigMap", one["name"], NAMESPACE) for one in maps if not one.get("optional"))}
+    return {
+        account,
+        *(Key("ConfigMap", config_map["name"], NAMESPACE) for config_map in maps if not config_map.get("optional")),
+    }
 
 
 def faults(wanted: Item, seen: Seen) -> Iterator[Fault]:
@@ -104,7 +107,7 @@ def _by_status(wanted: Item, seen: Seen) -> Iterator[tuple[str, str]]:
     if re.search(f"{_CRASHES}|startedAt", status) and new["name"] not in own["image"]:
         yield "image", "its pods do not become ready"
     if re.search(_CRASHES, status):
-        words, needed = ({*one.get("command", ()), *one.get("args", ())} for one in (own, new))
+        words, needed = ({*container.get("command", ()), *container.get("args", ())} for container in (own, new))
         errors = "\n".join(re.findall(r".*(?:unknown|invalid|not defined|extra command).*", seen.log))
         if needed - words or any(word.lstrip("-").partition("=")[0] in _words(errors) for word in words - needed):
             yield from ((name, "its pods are crash looping") for name in ("command", "args"))
@@ -124,9 +127,9 @@ def selects(selector: Item, item: Item) -> bool:
 def dns_service(live: Item, wanted: Item, deployment: Item, pods: Sequence[Item], corefile: str) -> Iterator[Fault]:
     """The Service does not lead from port 53 of every node to a port of CoreDNS. pods: those of its namespace."""
     spec, template, wrong = live["spec"], deployment["spec"]["template"], {}
-    if not (spec.get("selector") and any(selects(spec["selector"], one) for one in (template, *pods))):
+    if not (spec.get("selector") and any(selects(spec["selector"], pod) for pod in (template, *pods))):
         wrong["selector"] = "a selector that matches no pod" if spec.get("selector") else "no selector"
-    declared = [port for one in template["spec"]["containers"] for port in one.get("ports", ())]
+    declared = [port for container in template["spec"]["containers"] for port in container.get("ports", ())]
     served = {port.get(key) for port in declared if port["protocol"] == "UDP" for key in ("name", "containerPort")}
     served |= {53, *map(int, re.findall(r":(\d+)\s*\{", corefile))}
     if not any((p["port"], p["protocol"]) == (53, "UDP") and p["targetPort"] in served for p in spec.get("ports", ())):
@@ -145,7 +148,7 @@ def dns_service(live: Item, wanted: Item, deployment: Item, pods: Sequence[Item]
 def api_service(live: Item, port: int) -> Iterator[Fault]:
     """A running API server recreates its Service, but does not correct it (controller/kubernetesservice)."""
     spec, https = live["spec"], {"name": "https", "port": 443, "protocol": "TCP"}
-    has_port = any(https.items() <= one.items() for one in spec.get("ports", ()))
+    has_port = any(https.items() <= exposed.items() for exposed in spec.get("ports", ()))
     if spec.get("selector") or not has_port:
         ports = spec["ports"] if has_port else [{**https, "targetPort": port}]
         repaired = {**live, "spec": {**spec, "selector": None, "ports": ports}}

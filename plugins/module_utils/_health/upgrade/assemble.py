@@ -134,11 +134,14 @@ def _with_trial(node: Node, seen: Seen) -> Node:
         for pod in seen.cluster["components"]
         if pod["node"] == node.name
     }
-    tried = {name: one for name, one in found.items() if one["previous"]}
+    tried = {name: component for name, component in found.items() if component["previous"]}
     return replace(
         node,
-        components={**node.components, **{name: component_version(one["previous"]) for name, one in tried.items()}},
-        trial={name: component_version(one["version"]) for name, one in tried.items()},
+        components={
+            **node.components,
+            **{name: component_version(component["previous"]) for name, component in tried.items()},
+        },
+        trial={name: component_version(component["version"]) for name, component in tried.items()},
     )
 
 

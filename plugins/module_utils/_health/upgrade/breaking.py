@@ -49,7 +49,7 @@ def removed_volumes(pods: Iterable[Object], volumes: Iterable[Object]) -> dict[s
 
 def ingress_nginx(pods: Iterable[Object]) -> list[str]:
     """Namespaces in which the ingress-nginx controller runs."""
-    found = (pod for pod in pods if any(INGRESS_NGINX in one["image"] for one in pod["spec"]["containers"]))
+    found = (pod for pod in pods if any(INGRESS_NGINX in container["image"] for container in pod["spec"]["containers"]))
     return sorted({pod["metadata"]["namespace"] for pod in found})
 
 
@@ -84,7 +84,7 @@ def _mounts(pod: Object) -> Iterator[tuple[str, str]]:
         unlabelled = own.get("privileged") or common.get("seLinuxChangePolicy") == "Recursive"
         label = "" if unlabelled else options.get("level", "")
         yield from (
-            (claims[one["name"]], label) for one in container.get("volumeMounts") or () if one["name"] in claims
+            (claims[mount["name"]], label) for mount in container.get("volumeMounts") or () if mount["name"] in claims
         )
 
 

@@ -296,14 +296,17 @@ def _kept(runner: Runner, version: str) -> str:
     """The copy that an upgrade kept of this version, or of another patch release of it."""
     directories = [Path(paths.RELEASES, version), *sorted(Path(paths.RELEASES).glob(f"v{minor_of(version)}.*"))]
     programs = (path / KUBEADM for path in directories if (path / KUBEADM).exists())
-    return next((str(one) for one in programs if command.version(runner, str(one)) == one.parent.name), "")
+    return next(
+        (str(program) for program in programs if command.version(runner, str(program)) == program.parent.name), ""
+    )
 
 
 def _manifest_diffs(generated: Sequence[Mapping[str, str]]) -> dict[str, str]:
     """Diff the manifests that no kubeadm binary would generate against the output of the first binary."""
     live = {name: _committed(name) for name in generated[0]}
     return manifest_diffs(
-        live, [{name: _as_linked(text, live.get(name, "")) for name, text in one.items()} for one in generated]
+        live,
+        [{name: _as_linked(text, live.get(name, "")) for name, text in manifests.items()} for manifests in generated],
     )
 
 
@@ -324,8 +327,8 @@ def manifest_diffs(live: Mapping[str, str], generated: Sequence[Mapping[str, str
     found = {}
     for name, whole in live.items():
         text = _without_comments(whole)
-        texts = [_without_comments(one[name]) for one in generated if name in one]
-        if text and not any(_is_same(name, text, one) for one in texts):
+        texts = [_without_comments(manifests[name]) for manifests in generated if name in manifests]
+        if text and not any(_is_same(name, text, candidate) for candidate in texts):
             found[name] = _diff(name, text, initial_flags.kept(texts[0], text) if name == ETCD else texts[0])
     return found
 

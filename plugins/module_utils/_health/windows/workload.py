@@ -154,7 +154,10 @@ def client_pod(name: str, node: Object, image: str, urls: Mapping[str, str]) -> 
 
 
 def _states(pod: Object) -> dict[str, Object]:
-    return {one["name"]: one.get("state", {}) for one in pod.get("status", {}).get("containerStatuses") or ()}
+    return {
+        container["name"]: container.get("state", {})
+        for container in pod.get("status", {}).get("containerStatuses") or ()
+    }
 
 
 def finished(pod: Object) -> bool:

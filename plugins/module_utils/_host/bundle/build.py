@@ -54,7 +54,9 @@ class Builder:
         text = read_text(str(self.directory / NAME))
         files = parse(text) if text else ()
         whole = {file.path: file for file in files if sha256(str(self.directory / file.path)) == file.sha256}
-        self.verified = {path: one for path, one in verifications(text or "{}").items() if path in whole}
+        self.verified = {
+            path: verification for path, verification in verifications(text or "{}").items() if path in whole
+        }
         self.rejected = [path for path in failed(verifications(text or "{}")) if path in whole]
         return whole
 
@@ -87,7 +89,9 @@ class Builder:
 
     def plan(self, wanted: Sequence[Download], whole: dict[str, BundleFile]) -> Plan:
         steps = tuple(
-            Step("download", each.path, each.url, {"download": each}) for each in wanted if each.path not in whole
+            Step("download", download.path, download.url, {"download": download})
+            for download in wanted
+            if download.path not in whole
         )
         return Plan(steps=steps, before="", after="".join(f"download {step.target}\n" for step in steps))
 
@@ -168,7 +172,7 @@ class Builder:
         self.runner.run(["skopeo", "copy", *platform, f"docker://{source}", destination], timeout=PULL_TIMEOUT)
 
     def write_manifest(self, files: dict[str, BundleFile]) -> None:
-        verified = {path: one for path, one in self.verified.items() if path in files}
+        verified = {path: verification for path, verification in self.verified.items() if path in files}
         write_atomic(str(self.directory / NAME), dump(files.values(), clock.now(), verified))
 
     def _store(self, path: str, content: bytes) -> None:
@@ -182,8 +186,8 @@ def wanted_images(
 ) -> dict[str, tuple[str, tuple[str, ...]]]:
     """Role and Kubernetes versions by image reference: the extra ones, those of pod networks and of kubeadm."""
     images: dict[str, tuple[str, tuple[str, ...]]] = {reference: (role, ()) for reference, role in extra.items()}
-    for each in (each for each in manifests if each.kind == "manifest"):
-        images.update(dict.fromkeys(images_in((builder.directory / each.path).read_text("utf-8")), ("node", ())))
+    for download in (download for download in manifests if download.kind == "manifest"):
+        images.update(dict.fromkeys(images_in((builder.directory / download.path).read_text("utf-8")), ("node", ())))
     for version in builder.versions:
         kubeadm = builder.directory / f"kubernetes/{version}/{host_arch}/kubeadm"
         kubeadm.chmod(0o755)

@@ -70,7 +70,7 @@ class Cosign:
         self._require_installed()
         output = self._run("image", reference, "verify", by_digest(reference))
         try:
-            (digest,) = {one["critical"]["image"]["docker-manifest-digest"] for one in json.loads(output)}
+            (digest,) = {signature["critical"]["image"]["docker-manifest-digest"] for signature in json.loads(output)}
         except (ValueError, LookupError, TypeError) as error:
             raise KubeopsError(f"cosign did not report one digest for {reference}", output[:200]) from error
         return str(digest)

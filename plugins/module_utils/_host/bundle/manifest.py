@@ -84,7 +84,9 @@ def failed(verified: Mapping[str, Verification]) -> list[str]:
 def verifications(text: str) -> dict[str, Verification]:
     """By path. They are not part of `files`, where older releases would refuse them. Raises ValueError."""
     try:
-        return {path: Verification(**one) for path, one in json.loads(text).get("verified", {}).items()}
+        return {
+            path: Verification(**verification) for path, verification in json.loads(text).get("verified", {}).items()
+        }
     except (TypeError, AttributeError) as error:
         raise ValueError(f"its field verified is invalid: {error}") from None
 

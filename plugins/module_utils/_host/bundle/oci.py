@@ -45,7 +45,7 @@ def pack(name: str, top: bytes, copied: Path, archive: Path) -> str:
     with tarfile.open(archive, "w") as tar:
         for path, content in documents.items():
             tar.addfile(_member(path, len(content)), io.BytesIO(content))
-        for blob in dict.fromkeys(one["digest"] for one in (image["config"], *image["layers"])):
+        for blob in dict.fromkeys(descriptor["digest"] for descriptor in (image["config"], *image["layers"])):
             source = copied / blob.partition(":")[2]
             with source.open("rb") as file:
                 tar.addfile(_member(_path(blob), source.stat().st_size), file)

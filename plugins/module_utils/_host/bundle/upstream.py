@@ -74,7 +74,7 @@ class Download:
 
 def downloads(upstreams: Upstreams, releases: Releases, archs: Sequence[str]) -> tuple[Download, ...]:
     """All binaries and archives."""
-    return tuple(each for arch in archs for each in _for_arch(upstreams, releases, arch))
+    return tuple(download for arch in archs for download in _for_arch(upstreams, releases, arch))
 
 
 def _for_arch(upstreams: Upstreams, releases: Releases, arch: str) -> Iterator[Download]:
@@ -126,9 +126,18 @@ def _containerd(upstreams: Upstreams, version: str, arch: str) -> Download:
 
 def _windows_network(upstreams: Upstreams) -> Iterator[Download]:
     """The pod network's binaries, which have their own versions."""
-    for each in programs(upstreams.flannel, upstreams.cni_plugins):
-        path = f"tools/{each.name}/{each.version}/{WINDOWS}/{each.name}.exe"
-        yield Download(each.url, path, "tool", each.name, each.version, WINDOWS, member=each.member, sha256=each.sha256)
+    for program in programs(upstreams.flannel, upstreams.cni_plugins):
+        path = f"tools/{program.name}/{program.version}/{WINDOWS}/{program.name}.exe"
+        yield Download(
+            program.url,
+            path,
+            "tool",
+            program.name,
+            program.version,
+            WINDOWS,
+            member=program.member,
+            sha256=program.sha256,
+        )
 
 
 def _etcd(release: str, version: str, arch: str) -> Iterator[Download]:

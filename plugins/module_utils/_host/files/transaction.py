@@ -65,7 +65,7 @@ class Transaction:
         units = read_units(self.runner, [service.name for service in self.services])
         for service in self.services:
             steps += plan_service(service, units[service.name], changed, mtimes)
-        due = [each.name for each in self.services if restart_due(each, units[each.name], changed, mtimes)]
+        due = [managed.name for managed in self.services if restart_due(managed, units[managed.name], changed, mtimes)]
         return steps, due
 
     def validate(self, directory: str, tolerate_missing: bool) -> list[str]:

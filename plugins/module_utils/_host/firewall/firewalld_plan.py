@@ -137,10 +137,10 @@ def _is_open(seen: Observed, zone: str, port: str) -> bool:
 
 def _overlaps(source: str, other: str) -> bool:
     try:
-        one, two = ip_network(source), ip_network(other, strict=False)
+        first, second = ip_network(source), ip_network(other, strict=False)
     except ValueError:
         return other.startswith("ipset:")  # its members are unknown; any other source is a MAC address
-    return one.version == two.version and (one[0] in two or two[0] in one)
+    return first.version == second.version and (first[0] in second or second[0] in first)
 
 
 def _from(source: str) -> str:

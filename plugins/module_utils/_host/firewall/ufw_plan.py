@@ -107,19 +107,21 @@ def make(wanted: Wanted, seen: Observed) -> Plan:
 
 def _blocked(rules: Sequence[Rule], seen: Observed, interface: str) -> Iterator[str]:
     """ufw uses the first rule that matches, and ours come last. The operator's rules are never overridden."""
-    listed = [one for one in seen.ordered if one.interface in ("", interface)]
+    listed = [entry for entry in seen.ordered if entry.interface in ("", interface)]
     blocked: dict[Listed, list[str]] = {}
     for rule in rules:
-        for one in listed:
-            if one.action in DENIALS and _matches(one.rule, rule, whole=False):
+        for entry in listed:
+            if entry.action in DENIALS and _matches(entry.rule, rule, whole=False):
                 what = f"{rule.ports}/{rule.protocol}" if rule.ports != ANY else f"traffic from {rule.source}"
-                blocked.setdefault(one, []).append(what)
-            elif one.action not in DENIALS and _matches(one.rule, rule, whole=True):
+                blocked.setdefault(entry, []).append(what)
+            elif entry.action not in DENIALS and _matches(entry.rule, rule, whole=True):
                 break
-    for one, traffic in blocked.items():
-        words = " ".join([one.action, *(["in", "on", one.interface] if one.interface else []), *one.rule.words()])
-        command = "ufw route" if one.rule.route else "ufw"
-        again = "" if one.rule in rules else f", and add it again after this run: {command} {words}"
+    for entry, traffic in blocked.items():
+        words = " ".join(
+            [entry.action, *(["in", "on", entry.interface] if entry.interface else []), *entry.rule.words()]
+        )
+        command = "ufw route" if entry.rule.route else "ufw"
+        again = "" if entry.rule in rules else f", and add it again after this run: {command} {words}"
         yield (
             f"ufw's rule '{words}' comes before the cluster's rules, and blocks {', '.join(dict.fromkeys(traffic))}. "
             f"Fix: {command} delete {words}{again}"
@@ -135,7 +137,9 @@ def _matches(first: Rule, ours: Rule, *, whole: bool) -> bool:
     inside = own[0] in source and own[-1] in source
     sources = inside or (not whole and own.prefixlen > 0 and source[0] in own)
     ranges = [[int(end) for end in part.split(":")] for part in first.ports.split(",") if part != ANY]
-    ports = first.ports == ANY or (ours.ports != ANY and any(one[0] <= int(ours.ports) <= one[-1] for one in ranges))
+    ports = first.ports == ANY or (
+        ours.ports != ANY and any(bounds[0] <= int(ours.ports) <= bounds[-1] for bounds in ranges)
+    )
     anywhere = first.destination in (ours.destination, *EVERYONE.values())
     return sources and ports and anywhere and first.protocol in (ANY, ours.protocol)
 

@@ -41,8 +41,8 @@ class Configuration:
             transaction.apply(plan)
         yield transaction.result(plan)
         needed = [source] if source and due else []
-        urls = [one.url.replace("{format}", "deb") for one in needed]
-        yield self.refresh.run([one.name for one in needed], due or plan.changed, urls)
+        urls = [repository.url.replace("{format}", "deb") for repository in needed]
+        yield self.refresh.run([repository.name for repository in needed], due or plan.changed, urls)
 
 
 def require_protection(source: Source, key: Named) -> None:

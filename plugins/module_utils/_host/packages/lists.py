@@ -25,10 +25,10 @@ def read(runner: Runner, repositories: Sequence[Repository], needed: Sequence[st
     known: problems that were found earlier, to include in that error.
     """
     failed = _apt(runner) if runner.which("apt-get") else _dnf(runner, repositories)
-    missing = [one for one in repositories if one.name in needed and _names(failed, one)]
+    missing = [repository for repository in repositories if repository.name in needed and _names(failed, repository)]
     if missing:
         raise KubeopsError(
-            f"the package list of {', '.join(one.url for one in missing)} cannot be read",
+            f"the package list of {', '.join(repository.url for repository in missing)} cannot be read",
             seen="\n".join([*known, failed]),
             fix=_fix(failed, missing[0]),
         )
@@ -67,6 +67,6 @@ def _complaints(result: Result) -> str:
 
 def _dnf(runner: Runner, repositories: Sequence[Repository]) -> str:
     """This collection's repositories may fail. Any other stops dnf, unless it sets skip_if_unavailable."""
-    may_fail = [f"--setopt={one.name}.skip_if_unavailable=1" for one in repositories]
+    may_fail = [f"--setopt={repository.name}.skip_if_unavailable=1" for repository in repositories]
     result = runner.run(["dnf", *may_fail, *retired.dnf_options(), "makecache"], timeout=TIMEOUT_SECONDS, check=False)
     return result.stderr.strip() if result.rc != 0 or "Failed to download metadata" in result.stderr else ""

@@ -49,7 +49,7 @@ class Line:
     @property
     def warning(self) -> str:
         """Says what is held back, because the repository may no longer publish fixes for this minor version."""
-        minor, newest = (".".join(map(str, max(map(_minor, one)))) for one in ([self.installed], self.beyond))
+        minor, newest = (".".join(map(str, max(map(_minor, versions)))) for versions in ([self.installed], self.beyond))
         return (
             f"{self.name} stays on {minor}, although {newest} is available. To change its minor version, set "
             "kubeops_container_runtime_version and run patch_nodes."

@@ -51,10 +51,13 @@ class Refresh:
         """
         deb = bool(self.runner.which("apt-get"))
         found = repositories.of_apt(wanted=urls) if deb else repositories.of_dnf()
-        standing_in = [one for one in found if sources.location(one.url) in map(sources.location, urls)]
+        standing_in = [
+            repository for repository in found if sources.location(repository.url) in map(sources.location, urls)
+        ]
         keyring = Keyring(self.runner, fetch, clock.now(), always=read)
         named = {
-            one.name: self.keys.get(repositories.KUBERNETES if one.foreign else one.name, Named()) for one in found
+            repository.name: self.keys.get(repositories.KUBERNETES if repository.foreign else repository.name, Named())
+            for repository in found
         }
         plan = keyring.plan(found, named)
         gone = retired.plan(sources.of_apt() if deb else sources.of_dnf()) if read else Plan()
@@ -62,8 +65,12 @@ class Refresh:
         if not self.check_mode:
             retired.apply(gone)
             keyring.apply(plan)
-            required = [one for one in found if one.name in needed or one in standing_in]
-            known = [one for one in found if not one.foreign or one in required]
-            failed = lists.read(self.runner, known, [one.name for one in required], plan.warnings) if read else ""
+            required = [repository for repository in found if repository.name in needed or repository in standing_in]
+            known = [repository for repository in found if not repository.foreign or repository in required]
+            failed = (
+                lists.read(self.runner, known, [repository.name for repository in required], plan.warnings)
+                if read
+                else ""
+            )
             result["warnings"] += [f"Package lists that could not be read: {failed}"] if failed else []
         return result

@@ -34,9 +34,13 @@ class Keyring:
         """Plan the key replacements. An expired key without a replacement is a warning."""
         extra = superfluous(repositories)
         # Sources that share a key file renew it once. An unmanaged source without one uses apt's own keyrings.
-        keyed = {(one.key, one.foreign or one.name): one for one in repositories if one not in extra and one.key}
-        plans = [self._plan_one(one, named[one.name]) for one in keyed.values()]
-        plans += [_removal(one) for one in extra]
+        keyed = {
+            (repository.key, repository.foreign or repository.name): repository
+            for repository in repositories
+            if repository not in extra and repository.key
+        }
+        plans = [self._plan_one(repository, named[repository.name]) for repository in keyed.values()]
+        plans += [_removal(repository) for repository in extra]
         return Plan(
             steps=tuple(step for plan in plans for step in plan.steps),
             before="".join(str(plan.before) for plan in plans),

@@ -82,8 +82,12 @@ def _of_apt(entry: Entry, url: str) -> Repository:
 
 def superfluous(repositories: Sequence[Repository]) -> list[Repository]:
     """Managed sources that an unmanaged source duplicates with another key. apt then reads no lists at all."""
-    foreign = {location(one.url): one.key for one in repositories if one.foreign}
-    return [one for one in repositories if not one.foreign and foreign.get(location(one.url), one.key) != one.key]
+    foreign = {location(repository.url): repository.key for repository in repositories if repository.foreign}
+    return [
+        repository
+        for repository in repositories
+        if not repository.foreign and foreign.get(location(repository.url), repository.key) != repository.key
+    ]
 
 
 def _own_key(url: str, suite: str) -> str:

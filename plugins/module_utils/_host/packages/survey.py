@@ -71,7 +71,7 @@ def of_node(runner: Runner, moment: datetime, directory: str = sources.APT) -> S
     entries = sources.of_apt(directory) if deb else sources.of_dnf()
     known = repositories.of_apt(directory) if deb else repositories.of_dnf()
     gone = retired.among(entries)
-    removed = {one.file for one in repositories.superfluous(known)}
+    removed = {repository.file for repository in repositories.superfluous(known)}
     error, command = (
         _obstacle(runner, directory, entries, [*gone, *(e for e in entries if e.file in removed)]) if deb else ("", "")
     )
@@ -126,7 +126,7 @@ def unsigned(repository: Repository, named: Named, fetch: Callable[[str], bytes]
 
 
 def _expired(known: Sequence[Repository], moment: datetime) -> list[Expired]:
-    keys = {one.key: held_key(one.key) for one in known if one.key.startswith("/")}
+    keys = {repository.key: held_key(repository.key) for repository in known if repository.key.startswith("/")}
     return [
         Expired(file=file, date=f"{key.expires:%Y-%m-%d}")
         for file, key in keys.items()

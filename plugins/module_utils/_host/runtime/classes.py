@@ -94,7 +94,7 @@ def decide(
     """wanted: the runtimes of the nodes in this run. Other nodes keep theirs."""
     changes = Changes()
     needed = {handler.name for own in wanted.values() for handler in own}
-    ours = {name for name, one in classes.items() if is_ours(one)}
+    ours = {name for name, item in classes.items() if is_ours(item)}
     for name in sorted(needed):
         _decide_class(changes, name, classes.get(name))
     for name, own in sorted(wanted.items()):
@@ -160,4 +160,4 @@ def _node_patch(node: Object, own: Sequence[Handler]) -> dict[str, Any]:
 
 def _is_ready(node: Object) -> bool:
     conditions = node.get("status", {}).get("conditions", ())
-    return any(one["type"] == "Ready" and one["status"] == "True" for one in conditions)
+    return any(condition["type"] == "Ready" and condition["status"] == "True" for condition in conditions)

@@ -145,7 +145,7 @@ class Client:
 
     def bytes_in_use(self) -> int:
         """The size of the images of running containers."""
-        used = {one.image for one in self.containers() if one.running}
+        used = {container.image for container in self.containers() if container.running}
         return parse_size(self._call("ImageService/ListImages"), used)
 
     def image_id(self, reference: str) -> str:

@@ -52,7 +52,7 @@ def value_at(config: Config, keys: Sequence[str]) -> Any:
     for key in keys:
         if not isinstance(found, Mapping):
             return None
-        found = found[key] if key in found else {name.lower(): one for name, one in found.items()}.get(key.lower())
+        found = found[key] if key in found else {name.lower(): value for name, value in found.items()}.get(key.lower())
     return found
 
 

@@ -156,7 +156,7 @@ def _containerd_hosts(settings: Settings) -> Iterator[dict[str, Any]]:
 
 
 def _crio(settings: Settings) -> list[dict[str, Any]]:
-    registries = HEADER + dumps({"registry": [mirrors.crio_registry(*one) for one in _mirrors(settings).items()]})
+    registries = HEADER + dumps({"registry": [mirrors.crio_registry(*mirror) for mirror in _mirrors(settings).items()]})
     return [
         *_authorities(settings, CRIO_CERTS),
         _file(CRIO_CONFIG, HEADER + dumps(crio_config(settings))),
@@ -178,7 +178,9 @@ def crio_config(settings: Settings) -> dict[str, Any]:
     if default := handlers.default_name(settings.handlers):
         runtime["default_runtime"] = default
     if settings.handlers:
-        runtime["runtimes"] = {one.name: handlers.for_crio(one, settings.programs) for one in settings.handlers}
+        runtime["runtimes"] = {
+            handler.name: handlers.for_crio(handler, settings.programs) for handler in settings.handlers
+        }
     network = {"network_dir": settings.cni_conf_dir, "plugin_dirs": [settings.cni_bin_dir]}
     return merge({"crio": {"image": image, "runtime": runtime, "network": network}}, settings.overrides)
 

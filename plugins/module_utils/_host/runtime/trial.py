@@ -105,12 +105,12 @@ def _require_unused(trial: Trial) -> None:
     # A runtime that is down may need this configuration to start.
     if not removed or not client.responds():
         return
-    users = [one for one in client.sandboxes() if one.ready and one.handler in removed]
-    if users := [one for one in users if not handlers.is_device_plugin(one.labels)]:
-        names = ", ".join(sorted({one.handler for one in users}))
+    users = [sandbox for sandbox in client.sandboxes() if sandbox.ready and sandbox.handler in removed]
+    if users := [sandbox for sandbox in users if not handlers.is_device_plugin(sandbox.labels)]:
+        names = ", ".join(sorted({sandbox.handler for sandbox in users}))
         raise Refusal(
             f"pods on this node use the runtime {names}, which would be removed",
-            some(sorted(f"{one.namespace}/{one.name}" for one in users)),
+            some(sorted(f"{sandbox.namespace}/{sandbox.name}" for sandbox in users)),
             "keep it in kubeops_node_runtimes, or move or delete these pods first",
             rule=IN_USE,
         )
@@ -270,7 +270,7 @@ def _crio(trial: Trial, directory: str) -> list[str]:
 def _require_same_default(trial: Trial, old: str, new: str) -> None:
     """CRI-O would look for running containers in the new default: getRuntimeHandler in internal/oci/oci.go."""
     client = cri.Client(RUNTIMES[trial.runtime].socket)
-    if old != new and client.responds() and any(one.ready for one in client.sandboxes()):
+    if old != new and client.responds() and any(sandbox.ready for sandbox in client.sandboxes()):
         raise Refusal(
             f"CRI-O would lose track of its running containers if its default runtime changed from {old} to {new}",
             fix=f"keep {old} as this node's default in kubeops_node_runtimes, or run remove_node and then add_nodes",

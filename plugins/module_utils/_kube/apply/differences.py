@@ -46,9 +46,11 @@ def find(
             yield Difference(object=str(name), missing=True, fields=[], managers=[], pending=False, age=None)
         elif fields := list(_fields(comparable(live[name]), comparable(predicted[name]), ())):
             entries = live[name]["metadata"].get("managedFields") or ()
-            owners = [one for one in entries if any(_owns(one.get("fieldsV1") or {}, field) for field in fields)]
-            others = sorted({one["manager"] for one in owners} - {manager})
-            times = [datetime.fromisoformat(one["time"].replace("Z", "+00:00")) for one in owners if one.get("time")]
+            owners = [entry for entry in entries if any(_owns(entry.get("fieldsV1") or {}, field) for field in fields)]
+            others = sorted({owner["manager"] for owner in owners} - {manager})
+            times = [
+                datetime.fromisoformat(owner["time"].replace("Z", "+00:00")) for owner in owners if owner.get("time")
+            ]
             yield Difference(
                 object=str(name),
                 missing=False,
@@ -61,8 +63,8 @@ def find(
 
 def _by_name(value: Any) -> Any:
     """A list of named entries, such as containers, as a mapping."""
-    if isinstance(value, list) and value and all(isinstance(one, dict) and "name" in one for one in value):
-        named = {f"[{one['name']}]": one for one in value}
+    if isinstance(value, list) and value and all(isinstance(element, dict) and "name" in element for element in value):
+        named = {f"[{element['name']}]": element for element in value}
         return named if len(named) == len(value) else value
     return value
 

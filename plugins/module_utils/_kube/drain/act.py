@@ -114,10 +114,12 @@ def uncordon(api: ApiClient, name: str) -> None:
 def in_progress(api: ApiClient, names: Collection[str], beside: Collection[str] = ()) -> bool:
     """Tell whether one of these nodes is being drained, or one of names is already cordoned and empty."""
     nodes = [model.node(item) for name in {*names, *beside} if (item := api.get(object_path("nodes", name)))]
-    if any(one.draining for one in nodes):
+    if any(state.draining for state in nodes):
         return True
     return any(
-        one.unschedulable and not one.cordoned_by and not remaining(api, one) for one in nodes if one.name in names
+        state.unschedulable and not state.cordoned_by and not remaining(api, state)
+        for state in nodes
+        if state.name in names
     )
 
 
@@ -208,16 +210,16 @@ def _switchovers(api: ApiClient, draining: Collection[str], own: Iterable[model.
     """Read the budgets for which operators have to move a role off these nodes. own: the pods of one of them."""
     alone = len(draining) == 1
     budgets = _budgets_in(api, {pod.namespace for pod in own}) if alone else map(model.budget, api.each(BUDGETS))
-    blocking = [one for one in budgets if one.operated and not one.allowed]
+    blocking = [budget for budget in budgets if budget.operated and not budget.allowed]
     pods = [pod for name in draining for pod in leaving(api, name)] if blocking else []
     return plan.switchovers(blocking, pods)
 
 
 def _unfinished(api: ApiClient, switching: Iterable[model.Budget], draining: Collection[str]) -> list[model.Budget]:
     """An operator may also change or delete its budget."""
-    keys = {one.key: one.namespace for one in switching}
-    budgets = [one for one in _budgets_in(api, set(keys.values())) if one.key in keys]
-    return plan.unfinished(budgets, list(_pods_in(api, {one.namespace for one in budgets})), draining)
+    keys = {budget.key: budget.namespace for budget in switching}
+    budgets = [budget for budget in _budgets_in(api, set(keys.values())) if budget.key in keys]
+    return plan.unfinished(budgets, list(_pods_in(api, {budget.namespace for budget in budgets})), draining)
 
 
 def _replicas(

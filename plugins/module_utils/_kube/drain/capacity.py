@@ -108,7 +108,11 @@ class _Places:
 
 def _topology_keys(spec: Item) -> list[str]:
     """Labels of the domains, such as the zone, that a pod is assumed to stay in, since its rules hold there now."""
-    rules = [one for one in spec.get("topologySpreadConstraints", ()) if one["whenUnsatisfiable"] == "DoNotSchedule"]
+    rules = [
+        constraint
+        for constraint in spec.get("topologySpreadConstraints", ())
+        if constraint["whenUnsatisfiable"] == "DoNotSchedule"
+    ]
     for kind in ("podAffinity", "podAntiAffinity"):
         rules += spec.get("affinity", {}).get(kind, {}).get(REQUIRED, ())
     return [rule["topologyKey"] for rule in rules if rule["topologyKey"] != model.HOSTNAME]
@@ -120,7 +124,7 @@ def _is_open(node: model.Node) -> bool:
 
 
 def _admits(node: Item, labels: Mapping[str, str], terms: Sequence[Item], tolerations: Sequence[Item]) -> bool:
-    taints = [one for one in node.get("spec", {}).get("taints", ()) if one["effect"] in model.REPELLING_EFFECTS]
+    taints = [taint for taint in node.get("spec", {}).get("taints", ()) if taint["effect"] in model.REPELLING_EFFECTS]
     return (
         model.selected({"matchLabels": labels}, _labels(node))
         and (not terms or storage.node_matches(terms, node))

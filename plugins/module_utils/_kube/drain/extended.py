@@ -49,7 +49,9 @@ def recorded(node: Item) -> dict[str, int]:
 
 def _guarded(node: Item, counts: Mapping[str, int]) -> dict[str, int]:
     patterns = api_object.annotation(node, IGNORED).replace(",", " ").split()
-    return {name: count for name, count in counts.items() if not any(fnmatchcase(name, one) for one in patterns)}
+    return {
+        name: count for name, count in counts.items() if not any(fnmatchcase(name, pattern) for pattern in patterns)
+    }
 
 
 def record(node: Item) -> str:
@@ -61,7 +63,7 @@ def record(node: Item) -> str:
 
 def lost(node: Item) -> list[Shortage]:
     """The resources of which the node offers less than its record says."""
-    return [one for one in _resources(node) if one["allocatable"] < one["before"]]
+    return [shortage for shortage in _resources(node) if shortage["allocatable"] < shortage["before"]]
 
 
 def missing(node: Item) -> list[Shortage]:
@@ -70,13 +72,13 @@ def missing(node: Item) -> list[Shortage]:
     A plugin may offer none of one resource on purpose while it offers another, as NVIDIA's does with MIG.
     """
     found = _resources(node)
-    working = {_domain(one) for one in found if one["allocatable"]}
+    working = {_domain(shortage) for shortage in found if shortage["allocatable"]}
     return [
-        one
-        for one in found
-        if one["allocatable"] < one["before"]
-        or 0 < one["allocatable"] < one["capacity"]
-        or not (one["allocatable"] or _domain(one) in working)
+        shortage
+        for shortage in found
+        if shortage["allocatable"] < shortage["before"]
+        or 0 < shortage["allocatable"] < shortage["capacity"]
+        or not (shortage["allocatable"] or _domain(shortage) in working)
     ]
 
 
@@ -97,18 +99,18 @@ def _counts(node: Item, field: str) -> dict[str, int]:
     return _guarded(node, quantities.extended(node.get("status", {}).get(field)))
 
 
-def _domain(one: Shortage) -> str:
-    return one["resource"].partition("/")[0]
+def _domain(shortage: Shortage) -> str:
+    return shortage["resource"].partition("/")[0]
 
 
-def describe(one: Shortage) -> str:
+def describe(shortage: Shortage) -> str:
     """The resource, its counts, and what they mean."""
-    before = f", but had {one['before']} before its maintenance" if one["before"] else ""
-    unhealthy = one["capacity"] - one["allocatable"]
+    before = f", but had {shortage['before']} before its maintenance" if shortage["before"] else ""
+    unhealthy = shortage["capacity"] - shortage["allocatable"]
     why = f"{unhealthy} unhealthy, or the device plugin has stopped"
     if unhealthy <= 0:
-        why = "the device plugin finds no more" if one["capacity"] else "no device plugin reports any"
-    return f"{one['allocatable']} {one['resource']}{before} ({why})"
+        why = "the device plugin finds no more" if shortage["capacity"] else "no device plugin reports any"
+    return f"{shortage['allocatable']} {shortage['resource']}{before} ({why})"
 
 
 def heartbeat(node: Item) -> str:

@@ -81,8 +81,8 @@ def warnings(api: ApiClient, seconds: float) -> list[str]:
     """Name the nodes that seem to lack devices, after a wait for their plugins."""
 
     def look() -> list[str]:
-        found = ((node, one) for node in api.each(object_path("nodes", "")) for one in extended.missing(node))
-        return [f"{_name(node)} offers {extended.describe(one)}" for node, one in found]
+        found = ((node, shortage) for node in api.each(object_path("nodes", "")) for shortage in extended.missing(node))
+        return [f"{_name(node)} offers {extended.describe(shortage)}" for node, shortage in found]
 
     return clock.watch(look, lambda found: not found, seconds, POLL_SECONDS)
 

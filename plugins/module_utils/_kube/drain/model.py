@@ -275,8 +275,10 @@ def pod(item: Mapping[str, Any]) -> Pod:
         apart=_apart(spec, metadata.get("labels", {})),
         empty_dirs=scratch.lost_volumes(item),
         labels=metadata.get("labels", {}),
-        claims=tuple(one["persistentVolumeClaim"]["claimName"] for one in volumes if "persistentVolumeClaim" in one),
-        ephemeral_claims=tuple(f"{metadata['name']}-{one['name']}" for one in volumes if "ephemeral" in one),
+        claims=tuple(
+            volume["persistentVolumeClaim"]["claimName"] for volume in volumes if "persistentVolumeClaim" in volume
+        ),
+        ephemeral_claims=tuple(f"{metadata['name']}-{volume['name']}" for volume in volumes if "ephemeral" in volume),
         own_account=spec.get("serviceAccountName", "default") != "default",
         ignores_cordon=api_object.is_tolerated(CORDON_TAINT, spec.get("tolerations", ()))
         or bool(_writers(metadata, "nodeName")),

@@ -72,14 +72,16 @@ def switchovers(budgets: Iterable[Budget], leaving: Sequence[Pod]) -> list[Budge
     A switchover that has begun may have taken the budget's label off the pod already.
     """
     owners = {(pod.namespace, pod.owner) for pod in leaving}
-    blocking = (one for one in budgets if one.operated and not one.allowed)
-    return [one for one in blocking if (one.namespace, one.owner) in owners or any(map(one.covers, leaving))]
+    blocking = (budget for budget in budgets if budget.operated and not budget.allowed)
+    return [
+        budget for budget in blocking if (budget.namespace, budget.owner) in owners or any(map(budget.covers, leaving))
+    ]
 
 
 def unfinished(budgets: Iterable[Budget], pods: Sequence[Pod], draining: Collection[str]) -> list[Budget]:
     """Return the budgets that the pods on other nodes do not satisfy yet. A budget's own status lags."""
     serving = [pod for pod in pods if pod.ready and not pod.deleting and pod.node not in draining]
-    return [one for one in budgets if sum(map(one.covers, serving)) < one.desired]
+    return [budget for budget in budgets if sum(map(budget.covers, serving)) < budget.desired]
 
 
 def possible_operators(leaving: Iterable[Pod], budgets: Sequence[Budget]) -> dict[str, str]:
@@ -92,7 +94,7 @@ def possible_operators(leaving: Iterable[Pod], budgets: Sequence[Budget]) -> dic
         pod.key: f"waiting for the operator of {budgets[0].owner}, which may be this pod"
         for pod in leaving
         if budgets and pod.own_account and pod.owner.startswith(("ReplicaSet/", "StatefulSet/"))
-        if not (pod.claims or pod.ephemeral_claims or any(one.covers(pod) for one in budgets))
+        if not (pod.claims or pod.ephemeral_claims or any(budget.covers(pod) for budget in budgets))
     }
 
 

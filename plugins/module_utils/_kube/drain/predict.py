@@ -167,7 +167,7 @@ def warnings(seen: Seen, names: Iterable[str], removed: Collection[str] = ()) ->
         about = f"pod {pod.key} on {pod.node}"
         local = [str(pinned[key]) for key in (f"{pod.namespace}/{claim}" for claim in pod.claims) if key in pinned]
         if budget := managed(pod, covering := budgets.covering(pod)):
-            alone = pod.key in single and any(one.owner == pod.owner for one in covering)
+            alone = pod.key in single and any(other.owner == pod.owner for other in covering)
             found.append(f"{about} is protected by {budget}: {NO_SWITCHOVER if alone else RELEASE}")
         elif local:
             found.append(f"{about} uses the local {', '.join(local)}: that data is not available on any other node")

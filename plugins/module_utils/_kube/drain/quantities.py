@@ -58,6 +58,8 @@ def extended(quantities: Mapping[str, str] | None) -> dict[str, int]:
 def extended_requests(spec: Mapping[str, Any]) -> dict[str, int]:
     """The extended resources that a pod holds. The API server has copied limits without requests to the requests."""
     containers = (*spec.get("initContainers", ()), *spec.get("containers", ()))
-    if not any(is_extended(name) for one in containers for name in one.get("resources", {}).get("requests", ())):
+    if not any(
+        is_extended(name) for container in containers for name in container.get("resources", {}).get("requests", ())
+    ):
         return {}
     return {name: amount // 1000 for name, amount in requests(spec).items() if is_extended(name)}

@@ -222,13 +222,19 @@ def _serving(file: Entry, name: str) -> Entry | None:
 def _require_nothing_hidden(file: Entry, zone: str, managed: set[str]) -> None:
     """A new server block takes all queries for its zone from the block that had them."""
     plugins = (_serving(file, zone) or Entry([])).block
-    records = [name for one in plugins if one.words[:1] == ["hosts"] for line in one.block for name in _names(line)]
+    records = [
+        name
+        for directive in plugins
+        if directive.words[:1] == ["hosts"]
+        for line in directive.block
+        for name in _names(line)
+    ]
     # The last word of a rewrite is its result.
     others = [
         word
-        for one in plugins
-        if one.words[:1] != ["hosts"]
-        for word in one.words[1 : -1 if one.words[:1] == ["rewrite"] else None]
+        for directive in plugins
+        if directive.words[:1] != ["hosts"]
+        for word in directive.words[1 : -1 if directive.words[:1] == ["rewrite"] else None]
     ]
     for names, fix in (
         ({name for name in records if name.lower().rstrip(".") not in managed}, "add them to kubeops_dns_hosts"),
@@ -269,7 +275,7 @@ def _hosts_of(server: Entry, lines: list[list[str]], managed: set[str]) -> None:
         server.block += [Entry(["hosts"], [*map(Entry, lines), Entry([FALLTHROUGH])])] if lines else []
         return
     wanted = set(map(tuple, lines))
-    stale = [one for one in plugin.block if _names(one) & managed and tuple(one.words) not in wanted]
+    stale = [line for line in plugin.block if _names(line) & managed and tuple(line.words) not in wanted]
     for entry in stale:
         entry.change([word for word in entry.words if word not in managed])
     kept = [entry for entry in plugin.block if len(entry.words) != 1 or not _is_address(entry.words[0])]

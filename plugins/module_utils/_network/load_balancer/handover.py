@@ -42,7 +42,9 @@ def plan(runner: Runner) -> Plan:
 def hand_over(runner: Runner) -> None:
     """Briefly block new connections, then stop keepalived."""
     own = probe.addresses(runner)
-    held = [one.vip for one in keepalived.held(files.read_text(KEEPALIVED_CONFIG) or "") if one.vip in own]
+    held = [
+        instance.vip for instance in keepalived.held(files.read_text(KEEPALIVED_CONFIG) or "") if instance.vip in own
+    ]
     with quiet(runner, held):
         runner.run(["systemctl", "stop", SERVICE], timeout=STOP_SECONDS)
 
@@ -78,7 +80,10 @@ def _block(runner: Runner, addresses: Sequence[str], except_local: bool) -> list
 
 def rules(addresses: Sequence[str], *, except_local: bool = False) -> str:
     """nft rules that block new connections to these addresses for ten seconds. Open connections are not affected."""
-    families = {"ipv4": [one for one in addresses if ":" not in one], "ipv6": [one for one in addresses if ":" in one]}
+    families = {
+        "ipv4": [address for address in addresses if ":" not in address],
+        "ipv6": [address for address in addresses if ":" in address],
+    }
     return "".join(
         _RULES.format(
             table=TABLE,

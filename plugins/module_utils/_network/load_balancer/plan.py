@@ -110,7 +110,11 @@ def _no_interface(keepalived: Keepalived) -> Refused | None:
 
 def _same_router(keepalived: Keepalived) -> Refused | None:
     own = vrrp.wanted(keepalived)
-    same = [one.vip for one in keepalived.also if (one.interface, one.router_id) == (own.interface, own.router_id)]
+    same = [
+        instance.vip
+        for instance in keepalived.also
+        if (instance.interface, instance.router_id) == (own.interface, own.router_id)
+    ]
     if not same:
         return None
     return Refused(

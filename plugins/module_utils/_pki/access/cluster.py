@@ -62,7 +62,9 @@ def unwanted(client: ApiClient, person: model.Person, wanted: Sequence[Mapping[s
     kept = {_path(binding) for binding in wanted}
     mine = [binding for binding in _bindings(client) if model.is_of(person, binding)]
     reason = "the binding is no longer requested"
-    return [Step("unbind", _label(each), reason, {"body": each}) for each in mine if _path(each) not in kept]
+    return [
+        Step("unbind", _label(binding), reason, {"body": binding}) for binding in mine if _path(binding) not in kept
+    ]
 
 
 def _bindings(client: ApiClient) -> Iterator[dict[str, Any]]:
