@@ -78,11 +78,11 @@ def plan(leaving: Sequence[Leaving], cluster: Cluster, single: bool = False) -> 
 
     Failed nodes are removed first, because removing a failed member makes quorum easier to keep.
     """
-    for one in leaving:
-        _refuse_other_cluster(one, cluster)
-        _refuse_split_brain(one, cluster)
-        _refuse_endpoint(one, cluster)
-    turns = sorted((_turn(one, cluster) for one in leaving), key=lambda turn: (bool(turn.member), turn.works))
+    for leaver in leaving:
+        _refuse_other_cluster(leaver, cluster)
+        _refuse_split_brain(leaver, cluster)
+        _refuse_endpoint(leaver, cluster)
+    turns = sorted((_turn(machine, cluster) for machine in leaving), key=lambda turn: (bool(turn.member), turn.works))
     _refuse_lost_quorum(turns, cluster.members)
     if not single:
         _refuse_single(turns, cluster)
@@ -117,57 +117,57 @@ def arithmetic(members: Sequence[Member], leaves: Member) -> str:
     return f"{now}; without {name} {left} of {len(others)} would be healthy, {quorum(len(others))} are needed"
 
 
-def _turn(one: Leaving, cluster: Cluster) -> Turn:
-    alive = cluster.nodes.get(one.node, False)
-    own = _member(one, cluster.members)
+def _turn(leaver: Leaving, cluster: Cluster) -> Turn:
+    alive = cluster.nodes.get(leaver.node, False)
+    own = _member(leaver, cluster.members)
     return Turn(
-        host=one.host,
-        node=one.node,
-        balanced=alive and one.node in cluster.control_planes,
+        host=leaver.host,
+        node=leaver.node,
+        balanced=alive and leaver.node in cluster.control_planes,
         drained=alive,
-        stopped=alive and one.answers and one.node in cluster.control_planes,
+        stopped=alive and leaver.answers and leaver.node in cluster.control_planes,
         member=own.id if own else "",
-        registered=one.node in cluster.nodes,
-        cleaned=one.answers and one.dirty,
+        registered=leaver.node in cluster.nodes,
+        cleaned=leaver.answers and leaver.dirty,
         works=own.works if own else alive,
-        restartable=one.answers and one.node in cluster.control_planes and bool(own or not cluster.members),
+        restartable=leaver.answers and leaver.node in cluster.control_planes and bool(own or not cluster.members),
     )
 
 
-def _member(one: Leaving, members: Sequence[Member]) -> Member | None:
+def _member(leaver: Leaving, members: Sequence[Member]) -> Member | None:
     """Find the member by name, or else by address: a member that never started has no name."""
-    named = [member for member in members if member.name == one.node]
-    return find(named or members, one.node, one.addresses[0] if one.addresses else one.node)
+    named = [member for member in members if member.name == leaver.node]
+    return find(named or members, leaver.node, leaver.addresses[0] if leaver.addresses else leaver.node)
 
 
-def _refuse_other_cluster(one: Leaving, cluster: Cluster) -> None:
-    if one.authority and cluster.authority and one.authority != cluster.authority:
+def _refuse_other_cluster(leaver: Leaving, cluster: Cluster) -> None:
+    if leaver.authority and cluster.authority and leaver.authority != cluster.authority:
         raise Refusal(
-            f"{one.host} belongs to another cluster",
-            f"its cluster CA has the hash {one.authority[:12]}, but this cluster's CA has {cluster.authority[:12]}",
-            f"correct the address of {one.host} in the inventory, or use the inventory of its own cluster",
+            f"{leaver.host} belongs to another cluster",
+            f"its cluster CA has the hash {leaver.authority[:12]}, but this cluster's CA has {cluster.authority[:12]}",
+            f"correct the address of {leaver.host} in the inventory, or use the inventory of its own cluster",
             rule="remove.other_cluster",
         )
 
 
-def _refuse_split_brain(one: Leaving, cluster: Cluster) -> None:
+def _refuse_split_brain(leaver: Leaving, cluster: Cluster) -> None:
     """A ready API server has an etcd with a quorum, to which a healthy kubelet reports."""
-    if one.serving and cluster.members and not (_turn(one, cluster).works or cluster.nodes.get(one.node)):
+    if leaver.serving and cluster.members and not (_turn(leaver, cluster).works or cluster.nodes.get(leaver.node)):
         raise Refusal(
-            f"{one.host} seems to run a separate etcd cluster (split brain), whose data would be deleted",
+            f"{leaver.host} seems to run a separate etcd cluster (split brain), whose data would be deleted",
             "its API server is ready, but the other nodes see neither a healthy etcd member nor a Ready Node there",
             "follow docs/disaster_recovery.md#split-brain. To remove it anyway, stop its kubelet and run again",
             rule="remove.split_brain",
         )
 
 
-def _refuse_endpoint(one: Leaving, cluster: Cluster) -> None:
+def _refuse_endpoint(leaver: Leaving, cluster: Cluster) -> None:
     """Refuse to remove the node that serves the endpoint, unless it is already down."""
     address = cluster.endpoint.rpartition(":")[0].strip("[]")
-    if address in (one.node, *one.addresses) and cluster.nodes.get(one.node):
+    if address in (leaver.node, *leaver.addresses) and cluster.nodes.get(leaver.node):
         raise Refusal(
-            f"removing {one.host} would make the API unreachable for all nodes",
-            f"the control plane endpoint is {cluster.endpoint}, an address of {one.host}",
+            f"removing {leaver.host} would make the API unreachable for all nodes",
+            f"the control plane endpoint is {cluster.endpoint}, an address of {leaver.host}",
             "first run move_endpoint to switch to an address that does not depend on one machine",
             rule="remove.endpoint",
         )

@@ -49,7 +49,7 @@ class Document:
     @property
     def status(self) -> str:
         """The worst status of all checks."""
-        return max((one.status for one in self.checks), key=LEVELS.index, default=OK)
+        return max((check.status for check in self.checks), key=LEVELS.index, default=OK)
 
     def as_json(self) -> str:
         """Content of the file."""
@@ -66,9 +66,11 @@ class Document:
             "status": self.status,
             "hosts": list(self.hosts),
             "not_reached": list(self.not_reached),
-            "checks": [as_dict(one) for one in self.checks],
+            "checks": [as_dict(check) for check in self.checks],
             "patches": [dict(row) for row in self.patches],
-            "measures": [{"check": one.name, **asdict(measure)} for one in self.checks for measure in one.measures],
+            "measures": [
+                {"check": check.name, **asdict(measure)} for check in self.checks for measure in check.measures
+            ],
             "runs": {**asdict(self.runs), "last": [json.loads(record.as_json()) for record in self.runs.last]},
         }
 
@@ -89,7 +91,7 @@ def due(document: Document, fail_on: str) -> list[str]:
     if fail_on == "never":
         return []
     bad = (ERROR,) if fail_on == ERROR else (UNKNOWN, WARNING, ERROR)
-    return [f"{one.title}: {one.status}, {_summary(one)}" for one in document.checks if one.status in bad]
+    return [f"{check.title}: {check.status}, {_summary(check)}" for check in document.checks if check.status in bad]
 
 
 def _summary(check: Check) -> str:
@@ -99,9 +101,9 @@ def _summary(check: Check) -> str:
 def lines(document: Document) -> list[str]:
     """One line for each check, followed by the last runs and the findings."""
     rows = columns.aligned(
-        [(columns.padded([one.status], [STATUS_WIDTH]), one.title, _summary(one)) for one in document.checks]
+        [(columns.padded([check.status], [STATUS_WIDTH]), check.title, _summary(check)) for check in document.checks]
     )
-    found = [finding for one in document.checks for finding in one.findings]
+    found = [finding for check in document.checks for finding in check.findings]
     return [*rows, *runs.lines(document.runs), *(["", *table(found).splitlines()] if found else ())]
 
 
@@ -109,11 +111,11 @@ def metrics(document: Document, checked_at: float) -> str:
     """Textfile for the node exporter."""
     common = {"cluster": document.cluster}
     scale = ", ".join(f"{number} {level}" for number, level in enumerate(LEVELS))
-    statuses = [({**common, "check": one.name}, LEVELS.index(one.status)) for one in document.checks]
+    statuses = [({**common, "check": check.name}, LEVELS.index(check.status)) for check in document.checks]
     values = [
         ({**common, "host": measure.host, "name": measure.name}, measure.value)
-        for one in document.checks
-        for measure in one.measures
+        for check in document.checks
+        for measure in check.measures
     ]
     return prometheus.textfile(
         ("kubeops_check_status", f"Result of each check: {scale}.", statuses),

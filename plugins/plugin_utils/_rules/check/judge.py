@@ -45,7 +45,7 @@ PATHS = {
 def check(seen: Seen, limits: Limits) -> list[Check]:
     """All checks, always in this order."""
     # Nothing can be said about the backups of an externally managed etcd.
-    return [one(seen, limits) for one in CHECKS if seen.etcd_hosts or one is not rebuild.check]
+    return [run_check(seen, limits) for run_check in CHECKS if seen.etcd_hosts or run_check is not rebuild.check]
 
 
 def _unread(seen: Seen, part: str) -> str:
@@ -165,7 +165,10 @@ def backups(seen: Seen, limits: Limits) -> Check:
 def _snapshots(seen: Seen, limits: Limits) -> Check:
     """The age of the backup on any host, and whether a recent snapshot was verified by a test restore."""
     found = [
-        {**one, "host": host} for host, node in seen.nodes.items() for one in node["backups"] or () if one["complete"]
+        {**backup, "host": host}
+        for host, node in seen.nodes.items()
+        for backup in node["backups"] or ()
+        if backup["complete"]
     ]
     title, unread = "etcd backups", _unread(seen, "backups")
     run = f"run {seen.commands.playbook('backup_etcd')}"
@@ -174,14 +177,14 @@ def _snapshots(seen: Seen, limits: Limits) -> Check:
     if not found:
         finding = Finding("backups.missing", WARNING, "no host has an etcd snapshot", run, CLUSTER)
         return Check("backups", title, "none", (finding,), unread=unread)
-    good = [one for one in found if one["counts"]]
-    newest = min(good or found, key=lambda one: one["age_seconds"])
+    good = [backup for backup in found if backup["counts"]]
+    newest = min(good or found, key=lambda backup: backup["age_seconds"])
     age, limit = round(newest["age_seconds"] / HOUR, 1), limits.backup_hours
     measure = Measure("backup_age_hours", "Newest backup", "hours", newest["host"], age, limit)
     findings = []
     if good and age > limit:
         findings.append(_above("backups.old", "Newest backup", age, "hours old", limit, run, "cluster", "backup_hours"))
-    elif not any(one["proven"] and round(one["age_seconds"] / HOUR, 1) <= limit for one in good):
+    elif not any(backup["proven"] and round(backup["age_seconds"] / HOUR, 1) <= limit for backup in good):
         message = f"no snapshot of the last {limit:g} hours has been verified by a test restore"
         findings.append(Finding("backups.unproven", WARNING, message, run, CLUSTER))
     summary = f"the newest one is {age:g} hours old ({newest['host']})"
@@ -227,13 +230,13 @@ def drift(seen: Seen, __: Limits) -> Check:
     fixes = {NOT_CHECKED: "follow the fix in the message, then run check_cluster again"}
     findings = merge(
         Finding(
-            f"drift.{one.stage}",
+            f"drift.{change.stage}",
             WARNING,
-            f"{readable(one.change)}: {one.reason}",
-            fixes.get(one.change, fix),
-            (one.host,),
+            f"{readable(change.change)}: {change.reason}",
+            fixes.get(change.change, fix),
+            (change.host,),
         )
-        for one in changes
+        for change in changes
     )
     count = sum(change.change != NOT_CHECKED for change in changes)
     summary = f"{count} difference{'s' if count != 1 else ''} from the inventory"
@@ -289,12 +292,24 @@ def resources(seen: Seen, limits: Limits) -> Check:
     """CPU, memory and disks."""
     measures = list(_used(seen, limits))
     findings = [
-        _above(f"resources.{one.name}", _named(one, seen), one.value, "%", one.limit, fix, one.host, one.name)
-        for one in measures
+        _above(
+            f"resources.{measure.name}",
+            _named(measure, seen),
+            measure.value,
+            "%",
+            measure.limit,
+            fix,
+            measure.host,
+            measure.name,
+        )
+        for measure in measures
         for name, _title, fix in RESOURCES
-        if name == one.name and one.limit is not None and one.value > one.limit
+        if name == measure.name and measure.limit is not None and measure.value > measure.limit
     ]
-    most = {name: max((one.value for one in measures if one.name == name), default=0.0) for name, *_rest in RESOURCES}
+    most = {
+        name: max((measure.value for measure in measures if measure.name == name), default=0.0)
+        for name, *_rest in RESOURCES
+    }
     shown = ", ".join(f"{most[name]:g} % {what}" for name, what in zip(most, ("CPU load", "memory", "disk")))
     return Check(
         "resources", "Resources", f"at most {shown}", tuple(merge(findings)), tuple(measures), _unread(seen, "use")

@@ -128,16 +128,16 @@ def recognise(seen: Seen) -> Distribution:
     """The distribution of a cluster."""
     version = seen.parts.get("version", "")
     versions = {version, *(node["version"] for node in seen.nodes)}
-    marks = {mark for one in (*seen.nodes, *seen.parts.get("components", ())) for mark in one["marks"]}
+    marks = {mark for item in (*seen.nodes, *seen.parts.get("components", ())) for mark in item["marks"]}
     host = _host(seen.context.server if seen.context else "")
-    for one in KNOWN:
+    for distribution in KNOWN:
         if (
-            (one.version and any(re.search(one.version, text) for text in versions))
-            or any(mark.startswith(one.marks) for mark in marks)
-            or host.endswith(one.host)
-            or any(name.endswith(one.group) for name in seen.parts.get("apis", {}).get("names", ()))
+            (distribution.version and any(re.search(distribution.version, text) for text in versions))
+            or any(mark.startswith(distribution.marks) for mark in marks)
+            or host.endswith(distribution.host)
+            or any(name.endswith(distribution.group) for name in seen.parts.get("apis", {}).get("names", ()))
         ):
-            return one
+            return distribution
     if version and not _UPSTREAM.fullmatch(version):
         return OTHER
     # check_cluster works only on kubeadm clusters.
@@ -162,4 +162,4 @@ def _host(server: str) -> str:
         return ""
 
 
-_MARKS = tuple(mark for one in KNOWN for mark in one.marks)
+_MARKS = tuple(mark for distribution in KNOWN for mark in distribution.marks)

@@ -73,7 +73,7 @@ def cluster(seen: Seen, standard: Standard) -> dict[str, Any]:
 def _urgency(row: Row) -> tuple[Any, ...]:
     """By status, then by the number of errors, then by what expires first."""
     errors = sum(check["status"] == ERROR for check in row["checks"].values())
-    first = min((one["at"] for one in row["expiries"]), default="9")
+    first = min((expiry["at"] for expiry in row["expiries"]), default="9")
     return -LEVELS.index(row["status"]), -errors, first, row["name"]
 
 
@@ -99,7 +99,9 @@ def metrics(document: Row) -> str:
         for name, check in row["checks"].items()
     ]
     ends = [
-        ({**at, "check": one["check"]}, moment(one["at"]).timestamp()) for at, row in rows for one in row["expiries"]
+        ({**at, "check": expiry["check"]}, moment(expiry["at"]).timestamp())
+        for at, row in rows
+        for expiry in row["expiries"]
     ]
     nodes = [
         ({**at, "ready": str(ready).lower()}, sum(node["ready"] is ready for node in row["nodes"]))

@@ -48,7 +48,7 @@ VENDOR_EXTENSION = timedelta(days=365)
 def cells(seen: Seen, distribution: Distribution, standard: Standard) -> list[Cell]:
     """All checks, always in this order."""
     live = (api, support, nodes, skew, server_certificate, login, deprecated_apis, webhooks, budgets)
-    return [*(one(seen, distribution, standard) for one in live), *saved.cells(seen, standard.now)]
+    return [*(check(seen, distribution, standard) for check in live), *saved.cells(seen, standard.now)]
 
 
 def _unknown(name: str, title: str, why: str) -> Cell:
@@ -98,9 +98,11 @@ def support(seen: Seen, distribution: Distribution, standard: Standard) -> Cell:
         catalogue = KNOWN.with_overrides({"releases": {str(version.line): dates}})
     judged = judge_versions(Observation((_server(version),)), today, catalogue=catalogue)
     found = ending_soon(judged.support, today, standard.limits) or [
-        one for one in judged.findings if one.rule == "support"
+        finding for finding in judged.findings if finding.rule == "support"
     ]
-    findings = tuple(replace(one, fix=distribution.upgrade, hosts=CLUSTER, variable="", value="") for one in found)
+    findings = tuple(
+        replace(finding, fix=distribution.upgrade, hosts=CLUSTER, variable="", value="") for finding in found
+    )
     if end is None:
         return Cell("ended", Check("support", "Support", f"{version.line} is end of life", findings))
     left = (end - today).days
@@ -164,12 +166,14 @@ def skew(seen: Seen, distribution: Distribution, __: Standard) -> Cell:
     for name, component, text in texts:
         if component in COMPONENTS and (parsed := upstream_version(text)):
             running.setdefault(name, {})[component] = parsed
-    observed = Observation((_server(version), *(Node(name, APISERVER in one, one) for name, one in running.items())))
-    found = [one for verdict in skew_policy.verdicts(observed) for one in verdict.findings]
-    findings = found if distribution is KUBEADM else [replace(one, fix=distribution.upgrade) for one in found]
+    observed = Observation(
+        (_server(version), *(Node(name, APISERVER in components, components) for name, components in running.items()))
+    )
+    found = [finding for verdict in skew_policy.verdicts(observed) for finding in verdict.findings]
+    findings = found if distribution is KUBEADM else [replace(finding, fix=distribution.upgrade) for finding in found]
     silent = [node["name"] for node in seen.nodes if KUBELET not in running.get(node["name"], {})]
     unread = seen.missing("nodes", "components") or (f"no kubelet version of {some(silent)}" if silent else "")
-    kubelets = some([str(one) for one in observed.versions(KUBELET)]) or "none"
+    kubelets = some([str(kubelet) for kubelet in observed.versions(KUBELET)]) or "none"
     check = Check("skew", "Skew", f"API server {version}, kubelets {kubelets}", tuple(findings), unread=unread)
     return Cell("too wide" if findings else check.status, check)
 
@@ -217,13 +221,13 @@ def _certificate(name: str, title: str, what: str, certificate: Certificate, fix
     )
     findings = tuple(
         Finding(
-            f"{name}.{one.id}",
-            WARNING if one.level == policy.WARNING else ERROR,
-            f"{what}: {one.message}",
+            f"{name}.{reason.id}",
+            WARNING if reason.level == policy.WARNING else ERROR,
+            f"{what}: {reason.message}",
             fix,
             CLUSTER,
         )
-        for one in reasons
+        for reason in reasons
     )
     end = certificate.not_after
     summary = f"{certificate.common_name or what} {_expiry(end, standard.now)}"
@@ -240,7 +244,9 @@ def _expiry(end: datetime, now: datetime) -> str:
 
 def _before_maintenance(findings: Iterable[Finding]) -> tuple[Finding, ...]:
     """What stops an upgrade or a drain is not an outage."""
-    return tuple(merge(Finding(one.rule, WARNING, one.message, one.fix, one.hosts) for one in findings))
+    return tuple(
+        merge(Finding(finding.rule, WARNING, finding.message, finding.fix, finding.hosts) for finding in findings)
+    )
 
 
 def deprecated_apis(seen: Seen, __: Distribution, ___: Standard) -> Cell:
@@ -250,7 +256,7 @@ def deprecated_apis(seen: Seen, __: Distribution, ___: Standard) -> Cell:
         return _unknown(name, title, why)
     used = seen.parts[name]
     findings = _before_maintenance(gates.removed_apis(used))
-    summary = f"deprecated APIs in use: {some([gates.api_name(one) for one in used]) or 'none'}"
+    summary = f"deprecated APIs in use: {some([gates.api_name(request) for request in used]) or 'none'}"
     return Cell(_count(len(findings), "in use", ""), Check(name, title, summary, findings))
 
 
@@ -278,8 +284,8 @@ def _blockers(drain: predict.Seen) -> Iterator[Finding]:
     for budget in drain.budgets:
         by_namespace.setdefault(budget.namespace, []).append(budget)
     for pod in drain.pods:
-        covering = tuple(one for one in by_namespace.get(pod.namespace, ()) if one.covers(pod))
-        keys = tuple(one.key for one in covering)
+        covering = tuple(candidate for candidate in by_namespace.get(pod.namespace, ()) if candidate.covers(pod))
+        keys = tuple(candidate.key for candidate in covering)
         if keys not in named:
             # Other losses of a drain are the operator's choice at that time.
             found = predict.blockers(predict.Seen((), (pod,), covering), [[pod.node]], predict.Accepted(True, True))

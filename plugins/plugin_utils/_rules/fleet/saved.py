@@ -32,17 +32,17 @@ def parse(file: str, text: str) -> Saved:
         if data["format"] != document.FORMAT:
             raise ValueError(f"its format is {data['format']!r}")
         values: dict[str, float] = {}
-        for one in data["measures"]:
-            values[one["name"]] = min(float(one["value"]), values.get(one["name"], float("inf")))
+        for measure in data["measures"]:
+            values[measure["name"]] = min(float(measure["value"]), values.get(measure["name"], float("inf")))
         at = datetime.strptime(data["checked_at"], "%Y-%m-%dT%H:%M:%SZ").replace(tzinfo=timezone.utc)
-        checks = {one["name"]: _check(one) for one in data["checks"]}
+        checks = {check["name"]: _check(check) for check in data["checks"]}
         return Saved(file, str(data["cluster"]), str(data.get("uid", "")), at, checks, values)
     except (KeyError, TypeError) as error:
         raise ValueError(f"{type(error).__name__}: {error}") from error
 
 
 def _check(data: Row) -> Check:
-    findings = tuple(Finding(**{**one, "hosts": tuple(one["hosts"])}) for one in data["findings"])
+    findings = tuple(Finding(**{**finding, "hosts": tuple(finding["hosts"])}) for finding in data["findings"])
     summary, __, unread = str(data["summary"]).partition("; not read: ")
     return Check(data["name"], data["title"], summary, findings, unread=unread)
 
@@ -50,13 +50,13 @@ def _check(data: Row) -> Check:
 def attach(clusters: Sequence[Seen], results: Sequence[Saved]) -> list[Seen]:
     """Give each cluster its newest result. A result of no other cluster gets a row of its own."""
     newest: dict[tuple[str, str], Saved] = {}
-    for one in sorted(results, key=lambda one: one.checked_at):
-        newest[one.cluster, one.uid] = one
+    for result in sorted(results, key=lambda saved: saved.checked_at):
+        newest[result.cluster, result.uid] = result
     found, alone = list(clusters), []
-    for one in sorted(newest.values(), key=lambda one: one.checked_at):
-        places = _places(one, clusters)
-        found = [replace(seen, saved=one) if place in places else seen for place, seen in enumerate(found)]
-        alone += [] if places else [Seen(one.cluster, saved=one)]
+    for result in sorted(newest.values(), key=lambda saved: saved.checked_at):
+        places = _places(result, clusters)
+        found = [replace(seen, saved=result) if place in places else seen for place, seen in enumerate(found)]
+        alone += [] if places else [Seen(result.cluster, saved=result)]
     return [*found, *alone]
 
 
@@ -95,7 +95,7 @@ def _age(saved: Saved, now: datetime) -> str:
 def _aged(check: Check, saved: Saved, now: datetime) -> Check:
     stale = "the result is too old; run check_cluster again" if now - saved.checked_at > STALE else ""
     ago = f"{_age(saved, now)} ago"
-    findings = tuple(replace(one, message=f"{one.message} (checked {ago})") for one in check.findings)
+    findings = tuple(replace(finding, message=f"{finding.message} (checked {ago})") for finding in check.findings)
     return replace(check, summary=f"{ago}: {check.summary}", findings=findings, unread=check.unread or stale)
 
 
@@ -113,14 +113,14 @@ def _figure(check: Check, saved: Saved) -> str:
 
 def _rest(seen: Seen, saved: Saved, now: datetime) -> Cell:
     covered = (*TITLES, *(LIVE if "version" in seen.parts else ()))
-    others = [one for name, one in saved.checks.items() if name not in covered]
-    bad = [one.title for one in others if one.status != OK]
+    others = [other for name, other in saved.checks.items() if name not in covered]
+    bad = [other.title for other in others if other.status != OK]
     check = Check(
         "saved",
         "Other results of check_cluster",
         f"not ok: {', '.join(bad)}" if bad else f"{len(others)} checks were ok",
-        tuple(finding for one in others for finding in one.findings),
-        unread="; ".join(dict.fromkeys(one.unread for one in others if one.unread)),
+        tuple(finding for other in others for finding in other.findings),
+        unread="; ".join(dict.fromkeys(other.unread for other in others if other.unread)),
     )
     days = saved.values.get("certificate_days")
     first = {} if days is None else {"First certificate on the nodes": saved.checked_at + timedelta(days=days)}

@@ -53,7 +53,7 @@ def _limits(fields: Fields) -> Iterator[tuple[Any, str, str]]:
     yield 0 < oldest <= youngest, "imageMaximumGCAge is not above imageMinimumGCAge (2m by default)", "raise it"
     # ParseThresholdConfig in pkg/kubelet/eviction/helpers.go, which skips thresholds that are turned off.
     soft = [name for name, value in fields.get("evictionSoft", {}).items() if value not in ("0%", "100%")]
-    for name in (one for one in soft if one not in fields.get("evictionSoftGracePeriod", {})):
+    for name in (signal for signal in soft if signal not in fields.get("evictionSoftGracePeriod", {})):
         yield True, f"evictionSoft has {name} without a grace period", f"add evictionSoftGracePeriod: {{{name}: 1m}}"
 
 
@@ -69,7 +69,7 @@ def _reservations(fields: Fields) -> Iterator[tuple[Any, str, str]]:
     yield memory, "the Static memory manager policy needs reserved memory", fix
     for owner in ("kube", "system"):
         cgroup = f"{owner}ReservedCgroup"
-        enforced = any(str(one).startswith(f"{owner}-reserved") for one in fields.get("enforceNodeAllocatable", ()))
+        enforced = any(str(level).startswith(f"{owner}-reserved") for level in fields.get("enforceNodeAllocatable", ()))
         yield enforced and not fields.get(cgroup), f"enforceNodeAllocatable has {owner}-reserved", f"add {cgroup}"
         both = fields.get(cgroup) and fields.get("reservedSystemCPUs")
         yield both, f"reservedSystemCPUs cannot be used with {cgroup}", "remove one of them"
@@ -112,7 +112,9 @@ def lost_thresholds(fields: Fields) -> list[str]:
 
 def shutdown_seconds(fields: Fields) -> float:
     """The longest delay of a shutdown: periodRequested in pkg/kubelet/nodeshutdown."""
-    periods = (one.get("shutdownGracePeriodSeconds", 0) for one in fields.get("shutdownGracePeriodByPodPriority") or ())
+    periods = (
+        entry.get("shutdownGracePeriodSeconds", 0) for entry in fields.get("shutdownGracePeriodByPodPriority") or ()
+    )
     return sum(map(float, periods)) or _seconds(fields.get("shutdownGracePeriod"))
 
 

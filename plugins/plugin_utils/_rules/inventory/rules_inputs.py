@@ -86,12 +86,14 @@ def _cut(name: str, value: str) -> Finding:
 
 def dry_run_switches(given: Given, values: Mapping[str, object]) -> Iterator[Finding]:
     """Extra variables that ask for a dry run, in a run without --check. values: the extra variables."""
-    changing = [one for one in PLAYBOOKS if one.name in given.playbooks and one.effect != playbooks.READS]
+    changing = [
+        playbook for playbook in PLAYBOOKS if playbook.name in given.playbooks and playbook.effect != playbooks.READS
+    ]
     if not changing or not given.alone:
         return
-    prefixes = ("", "ansible_", "kubeops_", *(f"{prefix}_" for one in changing for prefix in one.prefixes))
+    prefixes = ("", "ansible_", "kubeops_", *(f"{prefix}_" for playbook in changing for prefix in playbook.prefixes))
     for name, value in values.items():
-        word, setting = (re.sub(r"[-\s]+", "_", str(one).strip().lower()) for one in (name, value))
+        word, setting = (re.sub(r"[-\s]+", "_", str(text).strip().lower()) for text in (name, value))
         has_purpose = name in playbook_inputs.known() or (name in given.referenced and not name.startswith(OF_OTHERS))
         if not has_purpose and any(_asks_for_dry_run(word.removeprefix(prefix), setting) for prefix in prefixes):
             message = f"does not start a dry run: {changing[0].name} would change the cluster"
@@ -109,10 +111,12 @@ def null_value(given: Given, name: str, option: Mapping[str, Any], hosts: Sequen
     Ansible accepts a null if the spec has no default (_validate_argument_types in module_utils/common/parameters.py).
     For a list, that can be deliberate. An error budget would fail at its first use, which can be after a restart.
     """
-    readers = [playbooks.BY_NAME[one] for one in given.playbooks if option and playbook_inputs.reads(one, name)]
+    readers = [
+        playbooks.BY_NAME[playbook] for playbook in given.playbooks if option and playbook_inputs.reads(playbook, name)
+    ]
     deliberate = option["default"] is None if "default" in option else option.get("type") == "list"
     if readers and not deliberate:
-        changes = given.alone and any(one.effect != playbooks.READS for one in readers)
+        changes = given.alone and any(playbook.effect != playbooks.READS for playbook in readers)
         level = ERROR if changes and name.endswith("_error_budget") else WARNING
         fix = "give it one, or remove its line to get the default"
         yield Finding("variables.blank", level, "has no value", fix, hosts=tuple(hosts), variable=name)

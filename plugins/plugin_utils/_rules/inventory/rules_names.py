@@ -83,8 +83,8 @@ def _ignored_host(name: str, given: Given) -> Finding | None:
     if not given.alone or name not in given.extra or name.removeprefix(PREFIX) not in HOST_WORDS:
         return None
     typed = name == "node" and name in given.typed and not given.limited
-    refusing = (one for one in given.playbooks if typed or BY_NAME[one].shuts_down)
-    playbook = next((one for one in refusing if BY_NAME[one].for_one_node), "")
+    refusing = (candidate for candidate in given.playbooks if typed or BY_NAME[candidate].shuts_down)
+    playbook = next((candidate for candidate in refusing if BY_NAME[candidate].for_one_node), "")
     if not playbook or _is_read("node", given):
         return None
     fix = f"remove it if you mean the whole cluster; for one node, {BY_NAME[playbook].for_one_node}"
@@ -93,14 +93,14 @@ def _ignored_host(name: str, given: Given) -> Finding | None:
 
 def _ignored_backup(name: str, given: Given) -> Finding | None:
     """The user would believe that the run has restored this snapshot, or has encrypted with this key."""
-    changing = next((one for one in given.playbooks if BY_NAME[one].effect != READS), "")
+    changing = next((playbook for playbook in given.playbooks if BY_NAME[playbook].effect != READS), "")
     if not (given.alone and changing and name in given.typed):
         return None
     shared = SNAPSHOT if name in SNAPSHOT_OF_A_ROLE and inputs.prefix_of(name) in BY_NAME[changing].roles else name
     if shared not in BACKUP or _is_read(name, given):
         return None
     instead = _instead(name, given)
-    readers = ", ".join(one for one in BY_NAME if shared in BY_NAME[one].shared_inputs)
+    readers = ", ".join(playbook for playbook in BY_NAME if shared in BY_NAME[playbook].shared_inputs)
     fix = f"remove it, and use {instead}" if instead else f"remove it; {shared} is for {readers}"
     return Finding(UNUSED, ERROR, f"is not an option of {changing}, which would ignore it", fix, variable=name)
 
@@ -140,18 +140,18 @@ def _misspells_input(name: str, given: Given) -> bool:
 
 def _is_omitted(name: str, given: Given) -> bool:
     """Whether the run changes the cluster, and was not given this input under any of its names."""
-    changing = (BY_NAME[one] for one in given.playbooks if BY_NAME[one].effect != READS)
+    changing = (BY_NAME[playbook] for playbook in given.playbooks if BY_NAME[playbook].effect != READS)
     return given.alone and any(
-        (name in one.all_inputs or inputs.prefix_of(name) in one.prefixes)
-        and one.shared_name(name) not in map(one.shared_name, given.extra)
-        for one in changing
+        (name in playbook.all_inputs or inputs.prefix_of(name) in playbook.prefixes)
+        and playbook.shared_name(name) not in map(playbook.shared_name, given.extra)
+        for playbook in changing
     )
 
 
 def _level(name: str, given: Given) -> str:
     """Error, warning, or "" if the variable is probably not meant for this run."""
     prefix = inputs.prefix_of(name)
-    own = {one for playbook in given.playbooks for one in BY_NAME[playbook].prefixes}
+    own = {own_prefix for playbook in given.playbooks for own_prefix in BY_NAME[playbook].prefixes}
     creating = any(BY_NAME[playbook].creates_nodes for playbook in given.playbooks)
     if name.startswith(PREFIX):
         # The role preflight refuses it, but cannot suggest a playbook's own variables.
@@ -182,8 +182,20 @@ def _own_variables(given: Given) -> list[str]:
 def _without_prefix(name: str, given: Given) -> str:
     """The variable that has the same name after its prefix, or the plural: confirm for kubeops_confirm."""
     candidates = (*_own_variables(given), f"{PREFIX}{_ending(name)}")
-    found = (one for ending in (_ending(name), f"{_ending(name)}s") for one in candidates if _ending(one) == ending)
-    return next((one for one in found if one != name and one in inputs.known() and _is_read(one, given)), "")
+    found = (
+        candidate
+        for ending in (_ending(name), f"{_ending(name)}s")
+        for candidate in candidates
+        if _ending(candidate) == ending
+    )
+    return next(
+        (
+            candidate
+            for candidate in found
+            if candidate != name and candidate in inputs.known() and _is_read(candidate, given)
+        ),
+        "",
+    )
 
 
 def _option(name: str, given: Given) -> str:
@@ -209,7 +221,7 @@ def _suggestion(name: str, given: Given) -> str:
     if instead := _instead(name, given):
         return f"use {instead}"
     prefix = inputs.prefix_of(name)
-    siblings = sorted(one for one in inputs.known() if prefix and inputs.prefix_of(one) == prefix)
+    siblings = sorted(candidate for candidate in inputs.known() if prefix and inputs.prefix_of(candidate) == prefix)
     siblings = siblings or _own_variables(given)
     meant = meant_variable(name) if name.startswith(PREFIX) else _meant(name, siblings, given)
     if prefix in ("", "kubeops"):
@@ -217,7 +229,9 @@ def _suggestion(name: str, given: Given) -> str:
     if meant:
         return f"did you mean {_shared_name(meant, given)}?"
     if name.startswith(PREFIX):
-        siblings = [one for playbook in given.playbooks for one in BY_NAME[playbook].inputs if name in given.extra]
+        siblings = [
+            candidate for playbook in given.playbooks for candidate in BY_NAME[playbook].inputs if name in given.extra
+        ]
     if siblings:
         return f"remove it, or use one of {some(siblings, 12)} (see docs/reference.md)"
     return "remove it, or look up the name in docs/variables.md"
@@ -232,10 +246,15 @@ def _shared_name(name: str, given: Given) -> str:
 def _meant(name: str, siblings: Sequence[str], given: Given) -> str:
     """Compare the names without their prefixes, which would make all variables of a role look alike."""
     ending = _ending(name)
-    elsewhere = (one for one in sorted(inputs.known()) if _ending(one) == ending and _is_read(one, given))
-    by_ending = {_ending(one): one for one in siblings}
-    shortened = [one for one in by_ending if one.startswith(ending)]
-    close = [by_ending[one] for one in shortened or difflib.get_close_matches(ending, by_ending, n=1, cutoff=SIMILAR)]
+    elsewhere = (
+        candidate for candidate in sorted(inputs.known()) if _ending(candidate) == ending and _is_read(candidate, given)
+    )
+    by_ending = {_ending(candidate): candidate for candidate in siblings}
+    shortened = [other_ending for other_ending in by_ending if other_ending.startswith(ending)]
+    close = [
+        by_ending[other_ending]
+        for other_ending in shortened or difflib.get_close_matches(ending, by_ending, n=1, cutoff=SIMILAR)
+    ]
     in_prefix = "" if _typo_of(name) in siblings and inputs.prefix_of(name) else _typo_of(name)
     return _without_prefix(name, given) or next(iter(close), "") or next(elsewhere, "") or in_prefix
 

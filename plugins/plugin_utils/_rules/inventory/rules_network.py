@@ -81,7 +81,7 @@ def subnets_overlap(inventory: Inventory, __: Surroundings) -> Iterator[Finding]
                     value=str(pod),
                     related=SUBNETS,
                 )
-        for extra in (one for one in inventory.networks(EXTRA_SERVICE_SUBNETS) if overlap(pod, one)):
+        for extra in (subnet for subnet in inventory.networks(EXTRA_SERVICE_SUBNETS) if overlap(pod, subnet)):
             yield Finding(
                 "network.overlap",
                 ERROR,
@@ -174,8 +174,8 @@ def pod_subnet_size(inventory: Inventory, __: Surroundings) -> Iterator[Finding]
             yield _size(inventory, "kubeops_pod_subnet", network, f"is larger than the /{least} that kubeadm allows")
         room = 2**bits if bits >= 0 else 0
         if room < (1 if own_ipam else len(inventory.nodes)):
-            each, nodes = NODE_PREFIX[network.version], len(inventory.nodes)
-            message = f"has room for {room} nodes (a /{each} each), but the inventory has {nodes}"
+            prefix, nodes = NODE_PREFIX[network.version], len(inventory.nodes)
+            message = f"has room for {room} nodes (a /{prefix} each), but the inventory has {nodes}"
             yield _size(inventory, "kubeops_pod_subnet", network, message, "larger")
 
 

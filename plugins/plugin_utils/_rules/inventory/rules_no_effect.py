@@ -35,7 +35,7 @@ OF_ROLES = (
 
 def of_roles(inventory: Inventory) -> Iterator[Finding]:
     """Cluster-wide role variables that differ from the first control plane node. Values may be secret."""
-    for name in (one for one in OF_ROLES if inventory.is_given(one) and inventory.control_planes):
+    for name in (variable for variable in OF_ROLES if inventory.is_given(variable) and inventory.control_planes):
         first = inventory.control_planes[0]
         given = {host: inventory.variables.get(host, {}).get(name) for host in inventory.hosts}
         values = {
@@ -43,7 +43,7 @@ def of_roles(inventory: Inventory) -> Iterator[Finding]:
             for host, value in given.items()
             if value is not None or host in inventory.control_planes
         }
-        if hosts := tuple(host for host, one in values.items() if one != values[first]):
+        if hosts := tuple(host for host, value in values.items() if value != values[first]):
             message = f"applies to the whole cluster, but has another value on {first}"
             # Without the variable's name, the fix quotes no value.
             fix = templated(inventory, "", values) or ONCE
@@ -55,13 +55,21 @@ def of_other_hosts(inventory: Inventory, kept: Mapping[str, Mapping[str, Any]]) 
 
     kept: by host, the values that came from the running cluster, and not from the inventory.
     """
-    for variable in (one for one in VARIABLES if (one.same or one.control_plane_same) and inventory.control_planes):
+    for variable in (
+        candidate
+        for candidate in VARIABLES
+        if (candidate.same or candidate.control_plane_same) and inventory.control_planes
+    ):
         name, deciding = variable.name, {*(inventory.nodes if variable.same else inventory.control_planes)}
         used = inventory.value(name, inventory.control_planes[0])
         given = {host: inventory.variables.get(host, {}).get(name) for host in inventory.hosts if host not in deciding}
-        usual = {shared_part(variable, one) for one in (used, *(own[name] for own in kept.values() if name in own))}
+        usual = {
+            shared_part(variable, setting) for setting in (used, *(own[name] for own in kept.values() if name in own))
+        }
         hosts = tuple(
-            host for host, one in given.items() if one is not None and shared_part(variable, one) not in usual
+            host
+            for host, setting in given.items()
+            if setting is not None and shared_part(variable, setting) not in usual
         )
         if hosts:
             theirs = "another value" if variable.secret else shown(used) if used not in ("", {}, []) else "none"
@@ -82,7 +90,7 @@ def docker_hub(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
             )
             names = [*given] if isinstance(given, Mapping) else []
             if {DOCKER_HUB, *working}.isdisjoint(names):
-                for registry in (one for one in names if one in DOCKER_HUB_NAMES):
+                for registry in (candidate for candidate in names if candidate in DOCKER_HUB_NAMES):
                     message, named = f"is not used for images from {DOCKER_HUB}", hosts_to_name(inventory, hosts)
                     yield Finding(
                         "variables.docker_hub", WARNING, message, f"write {DOCKER_HUB}", named, name, registry
@@ -95,7 +103,7 @@ def no_proxy(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
         entries = [entry for entry in re.split(r"[\s,]+", str(given)) if entry]
         downloads = {*_download_hosts(inventory, hosts[0])}
         for entry in (
-            entries if any(inventory.value(f"kubeops_{one}_proxy", hosts[0]) for one in ("http", "https")) else ()
+            entries if any(inventory.value(f"kubeops_{scheme}_proxy", hosts[0]) for scheme in ("http", "https")) else ()
         ):
             missed = sorted(host for host in downloads if _only_for_go(entry, host) and not _by_name(entries, host))
             if _meant(entry) != entry:

@@ -86,7 +86,7 @@ def shared(inventory: Inventory) -> Iterator[Shared]:
         if variable == ETCD_FLAGS and inventory.external_etcd:
             continue
         for source, settings in ((variable, inventory.mapping(variable)), (EXTRA, _in_extra(inventory, variable))):
-            for name in (one for one in harms if settings.get(one)):
+            for name in (setting for setting in harms if settings.get(setting)):
                 hosts = _users(inventory, variable, name)
                 owners = [host for host in hosts if mentions(inventory, host, settings[name])]
                 if len(owners) == 1 and not _differs(inventory, variable, source):
@@ -127,9 +127,9 @@ def _section(value: Any, *path: str) -> Mapping[str, Any]:
 
 def _flags(entries: Any) -> Mapping[str, Any]:
     named = [
-        one
-        for one in (entries if isinstance(entries, list) else ())
-        if isinstance(one, Mapping) and isinstance(one.get("name"), str)
+        entry
+        for entry in (entries if isinstance(entries, list) else ())
+        if isinstance(entry, Mapping) and isinstance(entry.get("name"), str)
     ]
     return arguments({"extraArgs": named})
 
@@ -152,7 +152,7 @@ def instead(inventory: Inventory, host: str, name: str, value: Any, harm: Harm) 
     """What suits every node. A list of URLs becomes one, because two listeners cannot share a port."""
     if not harm.anywhere:
         return f"remove {name}, so that each node gets its own value"
-    parts = [str(one) for one in value] if isinstance(value, (list, tuple)) else str(value).split(",")
+    parts = [str(element) for element in value] if isinstance(value, (list, tuple)) else str(value).split(",")
     own = next(part for part in parts if mentions(inventory, host, part))
     anywhere = _own(inventory, host).sub(lambda found: ANY_IPV6_ADDRESS if ":" in found[0] else ANY_ADDRESS, own)
     return f"write {name}: {as_yaml(anywhere)}"
@@ -174,7 +174,7 @@ def templated(inventory: Inventory, variable: str, values: Mapping[str, Any]) ->
 
 def one_node(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     """Flags and fields that the cluster stores once."""
-    for found in (one for one in shared(inventory) if one.others):
+    for found in (candidate for candidate in shared(inventory) if candidate.others):
         message = f"applies to every node, but has the address or name of {found.owner}: {found.harm.what}"
         fix = instead(inventory, found.owner, found.name, found.value, found.harm)
         value = f"{found.name}: {shown(found.value)}"

@@ -28,8 +28,8 @@ _TYPED = re.compile(
 
 def check(inventory: Inventory, texts: Iterable[str]) -> Iterator[Finding]:
     """texts: the inventory's files. They are read only if a label or taint has an integer value."""
-    values = [(host, *one) for host in inventory.nodes for one in _values(inventory, host)]
-    numbers = [one for one in values if isinstance(one[3], int) and not isinstance(one[3], bool)]
+    values = [(host, *setting) for host in inventory.nodes for setting in _values(inventory, host)]
+    numbers = [setting for setting in values if isinstance(setting[3], int) and not isinstance(setting[3], bool)]
     if not numbers:
         return
     found = {pair for text in texts for pair in _TYPED.findall(_COMMENT.sub("", text))}

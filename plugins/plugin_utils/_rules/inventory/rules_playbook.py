@@ -83,7 +83,7 @@ def check(inventory: Inventory, run: Run, broken: Sequence[Finding] = ()) -> lis
         *rules_controller.check(run.ansible_core),
         *_no_hosts(inventory, around, run),
         *_broken(run, broken),
-        *(() if any(one.variable in run.variables for one in broken) else _required(inventory, around, run)),
+        *(() if any(finding.variable in run.variables for finding in broken) else _required(inventory, around, run)),
         *_named(inventory, run),
         *_relative(inventory),
         *rules_environment.check(run.environments, drill=run.drill),
@@ -96,8 +96,8 @@ def check(inventory: Inventory, run: Run, broken: Sequence[Finding] = ()) -> lis
 def translated(new: Iterable[Joining]) -> Iterator[Finding]:
     """Only the collection's playbooks map other tools' groups to its own. Users' plays must do that themselves."""
     hosts: dict[str, list[str]] = {}
-    for one in new:
-        hosts.setdefault(one.group, []).append(one.host)
+    for joining in new:
+        hosts.setdefault(joining.group, []).append(joining.host)
     for group, members in hosts.items():
         yield Finding(
             "groups.translated",

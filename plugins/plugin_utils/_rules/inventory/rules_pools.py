@@ -44,16 +44,18 @@ def pools(inventory: Inventory, around: Surroundings) -> Iterator[Finding]:
             fix = "use windows_worker_kubelet_config for these hosts"
             yield Finding(RULE, WARNING, "has no effect on Windows workers", fix, hosts, NODE_KUBELET)
         if hosts := tuple(host for host in owners if host in linux):
-            for name in (one for one in SET_BY if one in given):
+            for name in (candidate for candidate in SET_BY if candidate in given):
                 fix = f"remove it; {SET_BY[name]} sets it"
                 yield Finding(RULE, ERROR, "cannot be set for single kubelets", fix, hosts, NODE_KUBELET, name)
             own = {name: value for name, value in given.items() if name not in SET_BY}
             found = _of_kubelet(_as_cluster(inventory, hosts[0], own), around)
-            yield from (replace(one, hosts=hosts, variable=NODE_KUBELET) for one in found if one not in known)
+            yield from (
+                replace(finding, hosts=hosts, variable=NODE_KUBELET) for finding in found if finding not in known
+            )
 
 
 def _of_kubelet(inventory: Inventory, around: Surroundings) -> list[Finding]:
-    return [one for rule in OF_KUBELET for one in rule(inventory, around) if one.variable == KUBELET]
+    return [finding for rule in OF_KUBELET for finding in rule(inventory, around) if finding.variable == KUBELET]
 
 
 def _as_cluster(inventory: Inventory, host: str, own: Mapping[str, Any]) -> Inventory:

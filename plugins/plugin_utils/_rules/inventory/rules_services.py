@@ -39,7 +39,7 @@ def entries(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
 def usable(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     """The API server accepts such a ServiceCIDR, but gives out none of its addresses."""
     first = inventory.value("kubeops_service_subnet")
-    families = {one.version for one in networks_or_none(first)}
+    families = {network.version for network in networks_or_none(first)}
     for subnet in listed_networks(inventory.value(EXTRA_SERVICE_SUBNETS)):
         if families and subnet.version not in families:
             message = f"is IPv{subnet.version}, but kubeops_service_subnet = {first} is not"

@@ -60,9 +60,9 @@ def meant_variable(name: str) -> str:
     """The variable that was probably meant, or ""; other tools say cidr for subnet, and prefix names with kube."""
     plain = in_our_words(re.sub(r"^kubeops_(kube_|k8s_|kubernetes_)?", PREFIX, name))
     # The common prefix would make any two names look alike.
-    ending, names = plain.removeprefix(PREFIX), {one.removeprefix(PREFIX): one for one in BY_NAME}
+    ending, names = plain.removeprefix(PREFIX), {known.removeprefix(PREFIX): known for known in BY_NAME}
     close = difflib.get_close_matches(ending, names, n=1, cutoff=0.65)
-    close = close or sorted((one for one in names if f"_{ending}_" in f"_{one}_"), key=len)
+    close = close or sorted((known for known in names if f"_{ending}_" in f"_{known}_"), key=len)
     return names[close[0]] if close else ""
 
 
@@ -234,7 +234,7 @@ def _meant_taint(taint: Any) -> str:
     if not isinstance(taint, Mapping):
         pair, __, effect = str(taint).partition(":")
         given = {"key": pair.partition("=")[0], "value": pair.partition("=")[2], "effect": effect}
-    effects = (one for one in TAINT_EFFECTS if one.lower() == str(given.get("effect")).lower())
+    effects = (known for known in TAINT_EFFECTS if known.lower() == str(given.get("effect")).lower())
     key, value = _meant_label(given.get("key"), given.get("value"))
     with_value = f", value: {as_yaml(value)}" if value else ""
     return f"{{key: {as_yaml(key)}{with_value}, effect: {next(effects, TAINT_EFFECTS[0])}}}"
@@ -391,7 +391,7 @@ def external_etcd(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     else:
         return
     parts = listed or (re.split(r"[\s,]+", endpoints.strip()) if isinstance(endpoints, str) else [])
-    meant = [str(one) if is_url(one) else _etcd_url(str(one)) for one in parts]
+    meant = [str(part) if is_url(part) else _etcd_url(str(part)) for part in parts]
     fix = "give endpoints (https://host:2379), ca_file, cert_file and key_file"
     yield Finding(
         "variables.external_etcd",

@@ -116,7 +116,9 @@ def bundle(inventory: Inventory, around: Surroundings) -> Iterator[Finding]:
             "bundle.version", str(version), message, "use a version from the bundle, or add it with build_bundle.yml"
         )
     own = [inventory.variables.get(host, {}) for host in inventory.group("windows_workers")]
-    bundled = any(one.get("windows_worker_source", one.get("kubeops_package_source")) == "bundle" for one in own)
+    bundled = any(
+        variables.get("windows_worker_source", variables.get("kubeops_package_source")) == "bundle" for variables in own
+    )
     if version is not None and bundled and str(version) not in bundle_versions(around.bundle, windows=True):
         fix = f"add it with build_bundle.yml and bundle_archs: [amd64, {WINDOWS}]"
         yield _version("bundle.windows", str(version), f"is not in the bundle {path} for windows_workers", fix)

@@ -133,9 +133,9 @@ def wrong_clocks(offsets: Mapping[str, Sequence[float]], allowed: float) -> dict
     return {last: apart, first: -apart} if apart > allowed else {}
 
 
-def _ahead(one: Sequence[float], other: Sequence[float]) -> float:
+def _ahead(offset: Sequence[float], other: Sequence[float]) -> float:
     """By how much at least one clock is ahead of the other; negative behind it, 0 where they may be the same."""
-    return max(one[0] - other[1], 0.0) or min(one[1] - other[0], 0.0)
+    return max(offset[0] - other[1], 0.0) or min(offset[1] - other[0], 0.0)
 
 
 def root(observed: Observed, __: Thresholds) -> Iterator[Finding]:

@@ -68,7 +68,7 @@ def _contains(ours: Any, theirs: Any) -> bool:
     if isinstance(theirs, Mapping):
         return isinstance(ours, Mapping) and all(_contains(ours.get(key), value) for key, value in theirs.items())
     if isinstance(theirs, list):
-        return isinstance(ours, list) and all(any(_contains(one, wanted) for one in ours) for wanted in theirs)
+        return isinstance(ours, list) and all(any(_contains(element, wanted) for element in ours) for wanted in theirs)
     return str(ours).lower().removeprefix("v") == str(theirs).lower().removeprefix("v")
 
 

@@ -51,7 +51,9 @@ def linux_rules(observed: Observed, limits: Thresholds) -> Iterator[Finding]:
     common = {**{field.name: getattr(observed, field.name) for field in fields(observed)}, "inventory": inventory}
     for rules, facts in ((NODE_RULES, windows), (CLUSTER_RULES, {**linux, **windows})):
         view = WithWindows(**{**common, "facts": facts})
-        yield from (one for rule in rules for one in rule(view, limits) if not managed.keys().isdisjoint(one.hosts))
+        yield from (
+            finding for rule in rules for finding in rule(view, limits) if not managed.keys().isdisjoint(finding.hosts)
+        )
 
 
 def _converted(facts: Facts) -> NodeFacts:

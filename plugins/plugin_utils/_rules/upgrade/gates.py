@@ -126,10 +126,10 @@ def gates_without_cluster(seen: Seen, limits: Limits) -> list[Verdict]:
     """Run the gates that need only node facts, for when no API server responds."""
     found = _node_gates(replace(seen, cluster={"nodes": [], "components": []}), limits)
     return [
-        verdict(one.rule, one.title, one.source, one.findings, "no API server is responding")
-        if one.rule in ("gate.nodes", "gate.components")
-        else one
-        for one in found
+        verdict(entry.rule, entry.title, entry.source, entry.findings, "no API server is responding")
+        if entry.rule in ("gate.nodes", "gate.components")
+        else entry
+        for entry in found
     ]
 
 

@@ -21,8 +21,10 @@ SOURCE = "https://kubernetes.io/docs/setup/production-environment/tools/kubeadm/
 def gates(nodes: Mapping[str, Mapping[str, Any]]) -> list[Verdict]:
     """nodes: the facts kubeops_upgrade by node name."""
     seen = {name: facts.get("installation") or {} for name, facts in nodes.items()}
-    binaries = [one for name, facts in nodes.items() for one in _binaries(name, seen[name], facts.get("target") or {})]
-    unread = [one for name in nodes for one in installation.unread(FILES, name, seen[name])]
+    binaries = [
+        finding for name, facts in nodes.items() for finding in _binaries(name, seen[name], facts.get("target") or {})
+    ]
+    unread = [finding for name in nodes for finding in installation.unread(FILES, name, seen[name])]
     return [
         verdict(BINARIES, "every node will run the binaries that the upgrade installs", SOURCE, binaries),
         verdict(FILES, "every kubelet reads the files that kubeadm writes", SOURCE, unread),

@@ -34,5 +34,5 @@ def cgroup_driver(seen: Seen, command: str) -> Verdict:
 def with_command(verdicts: Iterable[Verdict], command: str) -> Iterator[Verdict]:
     """The rules of version_skew do not know how this run reaches the hosts."""
     for entry in verdicts:
-        fixed = tuple(replace(one, fix=f"{one.fix}. To migrate:\n{command}") for one in entry.findings)
+        fixed = tuple(replace(finding, fix=f"{finding.fix}. To migrate:\n{command}") for finding in entry.findings)
         yield replace(entry, findings=fixed) if entry.rule == "floor.cgroup" else entry

@@ -32,7 +32,12 @@ class Due:
 
 def in_order(verdicts: Iterable[Verdict], hops: Sequence[Hop]) -> tuple[Due, ...]:
     """By step, errors first."""
-    found = (Due(_step(one, hops), one) for entry in verdicts if entry.status != SKIPPED for one in entry.findings)
+    found = (
+        Due(_step(finding, hops), finding)
+        for entry in verdicts
+        if entry.status != SKIPPED
+        for finding in entry.findings
+    )
     return tuple(sorted(found, key=lambda due: (due.step, due.finding.level != ERROR)))
 
 

@@ -51,18 +51,24 @@ def common(observed: Observation, seen: Seen, wishes: UpgradeRequest) -> Common:
     server = max(observed.versions(APISERVER), default=wishes.target)
     own = [_versions(node, seen) for node in observed.nodes]
     running = {server}.union(*own)
-    kubectls = {one for one in observed.versions(KUBECTL) if one.line <= server.line}
+    kubectls = {candidate for candidate in observed.versions(KUBECTL) if candidate.line <= server.line}
     if running | kubectls == {server}:
         return Common(server)
-    newest = max(one for one in (*running, *kubectls, *observed.versions(KUBEADM)) if one.line == server.line)
+    newest = max(
+        candidate for candidate in (*running, *kubectls, *observed.versions(KUBEADM)) if candidate.line == server.line
+    )
     if running == {newest}:
         return Common(newest, old_kubectl=True)
-    offered = [one for one in wishes.available if one.line == newest.line and one >= newest]
+    offered = [candidate for candidate in wishes.available if candidate.line == newest.line and candidate >= newest]
     version = min(offered, default=newest)
     stay = [node for node in observed.nodes if node.components.get(KUBELET) == version]
     return Common(
         version,
-        ("create_cluster", "migrate_cluster", *(("patch_nodes",) if any(len(one) > 1 for one in own) else ())),
+        (
+            "create_cluster",
+            "migrate_cluster",
+            *(("patch_nodes",) if any(len(versions) > 1 for versions in own) else ()),
+        ),
         available=bool(offered or not wishes.available),
         old_kubectl=any(node.components.get(KUBECTL, version) < version for node in stay),
     )

@@ -63,7 +63,7 @@ class Migration:
     @classmethod
     def of(cls, given: Mapping[str, Any]) -> Migration:
         """From plain data."""
-        findings = [Finding(**{**one, "hosts": tuple(one["hosts"])}) for one in given["findings"]]
+        findings = [Finding(**{**finding, "hosts": tuple(finding["hosts"])}) for finding in given["findings"]]
         return cls(given["text"], given["before"], given["after"], findings, given["stops_static_pods"])
 
 
@@ -131,7 +131,7 @@ class PatchPlan:
         """In their order."""
         before, after = (self.migration.before, self.migration.after) if self.migration else ((), ())
         hosts = ((CLUSTER, before), *self.work.items(), (CLUSTER, after), *self.unknown.items())
-        return [{"stage": self.kind, "host": host, **one} for host, work in hosts for one in work]
+        return [{"stage": self.kind, "host": host, **step} for host, work in hosts for step in work]
 
     @property
     def errors(self) -> list[Verdict]:
@@ -196,7 +196,7 @@ def _ordered(seen: Seen) -> list[str]:
 
 
 def _seconds(work: Sequence[Mapping[str, Any]]) -> int:
-    return sum(int(one["seconds"]) for one in work)
+    return sum(int(step["seconds"]) for step in work)
 
 
 def _whole(seen: Seen, due: Sequence[str]) -> Verdict:
@@ -254,7 +254,7 @@ def table(patching: PatchPlan) -> str:
     lines += ["", "Nodes to patch"] if not patching.migration else ["", "Nodes to migrate"] if patching.work else []
     for node, work in patching.work.items():
         lines.append(f"  {node}: {typical.about(_seconds(work))}, {patching.drained[node]}")
-        lines += [f"    {one['change']}: {one['reason']}" for one in work]
+        lines += [f"    {step['change']}: {step['reason']}" for step in work]
     lines += _section("After the last node" if patching.work else "Without a drain", migration.after)
     if patching.work:
         lines += ["", *disruption_lines(patching.disruption)]
@@ -262,7 +262,7 @@ def table(patching: PatchPlan) -> str:
 
 
 def _section(title: str, work: Sequence[Mapping[str, Any]]) -> list[str]:
-    return ["", title, *(f"    {one['change']}: {one['reason']}" for one in work)] if work else []
+    return ["", title, *(f"    {step['change']}: {step['reason']}" for step in work)] if work else []
 
 
 def _conclusion(patching: PatchPlan) -> str:

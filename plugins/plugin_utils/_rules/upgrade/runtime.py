@@ -79,7 +79,9 @@ def with_command(verdicts: Iterable[Verdict], nodes: Sequence[Node], commands: C
     containerd = {node.name for node in nodes if node.runtime == "containerd"}
     fix = _newer_containerd(commands)
     for entry in verdicts:
-        fixed = tuple(replace(one, fix=fix) if containerd.issuperset(one.hosts) else one for one in entry.findings)
+        fixed = tuple(
+            replace(finding, fix=fix) if containerd.issuperset(finding.hosts) else finding for finding in entry.findings
+        )
         yield replace(entry, findings=fixed) if entry.rule == "floor.container_runtime" else entry
 
 
@@ -96,4 +98,4 @@ def _fits(runtime: str, running: tuple[int, ...], minor: Minor) -> bool:
     if runtime == "crio":
         return running[:2] >= (minor.major, minor.minor)
     listed = RECOMMENDED.get(minor)
-    return not listed or running >= listed[-1] or any(running[:2] == one[:2] and running >= one for one in listed)
+    return not listed or running >= listed[-1] or any(running[:2] == fixed[:2] and running >= fixed for fixed in listed)

@@ -22,7 +22,7 @@ PLUGINS, KUBEADM_GATES = "removed.admission_plugins", "removed.kubeadm_gates"
 # The key of settings.Summary that lists each rule's settings.
 LISTED_IN = {FLAGS: "flags", GATES: "gates", PLUGINS: "admission_plugins", KUBEADM_GATES: "gates"}
 EXTRA_ARGS = {
-    **dict(zip((APISERVER, CONTROLLER_MANAGER, SCHEDULER), (one[1] for one in live_settings.COMPONENTS))),
+    **dict(zip((APISERVER, CONTROLLER_MANAGER, SCHEDULER), (component[1] for component in live_settings.COMPONENTS))),
     ETCD: ETCD_FLAGS,
 }
 # An unset variable keeps the cluster's value, so deleting the variable changes nothing.
@@ -55,7 +55,7 @@ class KubeletDrift(Finding):
 def with_commands(verdicts: Sequence[Verdict], seen: Seen, apply: Apply, *, mixed: bool = False) -> list[Verdict]:
     """The verdicts, with these fixes. mixed: the nodes have different versions, which create_cluster refuses."""
     findings = [finding for entry in verdicts for finding in entry.findings]
-    manual = {one.component for one in findings if isinstance(one, Removed) and _is_manual(one, seen)}
+    manual = {finding.component for finding in findings if isinstance(finding, Removed) and _is_manual(finding, seen)}
 
     def fixed(finding: Finding) -> Finding:
         if isinstance(finding, Removed):
