@@ -62,7 +62,8 @@ class ActionModule(ActionBase):
 def _read(planes: ControlPlanes, holder: str, places: Sequence[Place], with_keys: bool) -> dict[str, dict[str, str]]:
     """The holder's files, in one call. A file that cannot be read is an empty string."""
     wanted = {
-        one.name: {"certificate": one.next_cert, **({"key": one.next_key} if with_keys else {})} for one in places
+        place.name: {"certificate": place.next_cert, **({"key": place.next_key} if with_keys else {})}
+        for place in places
     }
     paths = [path for pair in wanted.values() for path in pair.values()]
     try:

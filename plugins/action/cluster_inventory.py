@@ -158,7 +158,7 @@ class ActionModule(ActionBase):
             for text in vault.texts(name, _settings(observed.raw(variables["hostvars"], name)))
         }
         login = self._connection_variables(hostvars[host])
-        skipped = [name for name in login if any(one in vault for one in _names(name))]
+        skipped = [name for name in login if any(alias in vault for alias in _names(name))]
         copied = {name: value for name, value in login.items() if name not in skipped}
         return inventory_files.texts(without_vault.cleaned(found, secrets, skipped), copied)
 
@@ -166,7 +166,7 @@ class ActionModule(ActionBase):
         """Variables of the host that answered, and what the command line said instead."""
         options = {name: context.CLIARGS.get(option) for name, option in GIVEN.items()}
         become = {"ansible_become": True} if self._task.become else {}
-        given = {name: variables[one] for name in CONNECTION for one in _names(name) if one in variables}
+        given = {name: variables[alias] for name in CONNECTION for alias in _names(name) if alias in variables}
         found = {**become, **options, **given}
         return {name: found[name] for name in CONNECTION if found.get(name)}
 

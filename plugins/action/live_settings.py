@@ -111,7 +111,7 @@ class ActionModule(ActionBase):
     def _warn_of_rename(self, name: str, variables: Mapping[str, Any]) -> None:
         """Another name can also mean that the inventory points at the wrong cluster."""
         names = ("kubeops_cluster_name", live_settings.EXTRA)
-        given = {one: variables[one] for one in names if one in variables}
+        given = {variable: variables[variable] for variable in names if variable in variables}
         try:
             wanted = live_settings.wanted_name(self._templar.template(given))
         except AnsibleError:

@@ -18,4 +18,4 @@ class ActionModule(OnAnyControlPlane):
     def before_creation(self) -> dict[str, Any]:
         """Report a change if any labels or taints are set."""
         nodes = self._task.args.get("nodes", {}).values()
-        return {"changed": any(one.get("labels") or one.get("taints") is not None for one in nodes), "patched": []}
+        return {"changed": any(node.get("labels") or node.get("taints") is not None for node in nodes), "patched": []}

@@ -56,8 +56,8 @@ class ActionModule(live_settings.ActionModule):
         began = clock.now().timestamp()
         peer_first = ControlPlanes(self, {**variables, observed.LIVE: {"control_plane": peer}})
         # Manual settings matter to a comparison only if a variable makes them the cluster's.
-        owners = [variables, *(variables["hostvars"][one] for one in variables["groups"].get(GROUP, ()))]
-        keeps = any(live_settings.MANUAL in one for one in owners)
+        owners = [variables, *(variables["hostvars"][member] for member in variables["groups"].get(GROUP, ()))]
+        keeps = any(live_settings.MANUAL in owner for owner in owners)
         name, answer = peer_first.run(READER, {"read": "live", "content": {"manual": keeps}})
         if answer.get("live"):
             answer = {**answer, "live": live_cluster.without_damage(answer["live"])}
@@ -88,8 +88,8 @@ class ActionModule(live_settings.ActionModule):
 
 def _content(here: host.Host, nodes: ControlPlanes, options: Mapping[str, Any]) -> dict[str, Any]:
     written = options["differences"] if options["stage"] == "write" and not nodes.check_mode else ()
-    generates = any(one["remedy"] in (ISSUE, GENERATE) for one in written)
-    copies = [_copy(nodes, one) for one in written if one["remedy"] in (COPY, INSTALL)]
+    generates = any(difference["remedy"] in (ISSUE, GENERATE) for difference in written)
+    copies = [_copy(nodes, difference) for difference in written if difference["remedy"] in (COPY, INSTALL)]
     return {
         **_for_kubeadm(here, _reference(nodes, options["peer"]) if generates else {}),
         "copies": {path: file for several in copies for path, file in several.items()},

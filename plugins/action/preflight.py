@@ -150,10 +150,15 @@ class ActionModule(OnceForAllHosts):
         around = surroundings(inventory, options["end_of_life"], self._loader)
         if options["phase"] == "given":
             found = inventory_rules.check(inventory, around)
-            certain = [*broken, *(one for one in found if not inventory_rules.left_to_the_cluster(inventory, one))]
+            certain = [
+                *broken,
+                *(finding for finding in found if not inventory_rules.left_to_the_cluster(inventory, finding)),
+            ]
             # The phase inventory shows the warnings. By then, the cluster's values are merged into some variables.
-            result["for_later"] = {"findings": [one.as_dict() for one in self._between_hosts(variables, inventory)]}
-            errors = any(one.level == ERROR for one in certain)
+            result["for_later"] = {
+                "findings": [finding.as_dict() for finding in self._between_hosts(variables, inventory)]
+            }
+            errors = any(finding.level == ERROR for finding in certain)
             return self._conclude(result, certain if errors else [], options["ignore"])
         if options["phase"] == "inventory":
             found = [*broken, *rules_playbook.translated(new), *inventory_rules.check(inventory, around)]
@@ -168,7 +173,9 @@ class ActionModule(OnceForAllHosts):
             result["without_role"] = [host for hosts in strays.values() for host in hosts if host not in alone]
             if not errors_left(found, options["ignore"]):
                 result["targets"] = {host: targets(inventory, host) for host in inventory.hosts}
-                result["host_networks"] = host_networks(ip for one in inventory.hosts for ip in inventory.node_ips(one))
+                result["host_networks"] = host_networks(
+                    ip for host in inventory.hosts for ip in inventory.node_ips(host)
+                )
         else:
             seen = observe(variables, inventory, around, options["reachability"])
             found = node_rules.check(seen, thresholds(options["thresholds"]))
@@ -198,9 +205,9 @@ class ActionModule(OnceForAllHosts):
             members = {*samples.hosts}
             found += ignored_variables(variables, raw, self._loader, members, check_mode=self._task.check_mode)
             in_run = {host: raw[host] for host in variables["ansible_play_hosts_all"] if host in members}
-            reported_errors = {one.variable for one in found if one.level == ERROR}
+            reported_errors = {finding.variable for finding in found if finding.level == ERROR}
             invalid = role_arguments.of_playbooks(playbooks(self._loader)[0], in_run, self._templar, variables)
-            found += [one for one in invalid if one.variable not in reported_errors]
+            found += [finding for finding in invalid if finding.variable not in reported_errors]
         if not variables["groups"].get("all"):
             found = [*not_plain(inventories(), self._loader)] or found
         declared, here = BY_NAME.get(options["playbook"]) if run.selected else None, of_task(self, variables)
@@ -213,7 +220,9 @@ class ActionModule(OnceForAllHosts):
         result["report"] = report_of(samples) if run.selected and not own_page else {}
         if result["report"]:
             found += filter(None, [report.fault(**result["report"])])
-        result["joining"] = [{"host": one.host, "group": one.group, **one.variables} for one in new if run.selected]
+        result["joining"] = [
+            {"host": joining.host, "group": joining.group, **joining.variables} for joining in new if run.selected
+        ]
         result["joining"] += [{"host": host, "group": LEFT_ALONE} for host in left_alone(variables, new)]
         implicit = kubespray.implicit_members(variables["groups"]) if run.selected else []
         result["joining"] += [{"host": host, "group": kubespray.CLUSTER} for host in implicit]
@@ -223,7 +232,7 @@ class ActionModule(OnceForAllHosts):
         """Cluster-wide variables that differ between hosts."""
         kept = observed.live(variables).get("kept") or {}
         found = [*rules_no_effect.of_other_hosts(inventory, kept), *rules_no_effect.of_roles(inventory)]
-        return [self._without_secrets(one) for one in found]
+        return [self._without_secrets(finding) for finding in found]
 
     def _texts(self, variables: Mapping[str, Any], more: Iterable[Path] = ()) -> Iterator[str]:
         for path in (*inventory_sources.files(variables), *more):
@@ -241,7 +250,7 @@ class ActionModule(OnceForAllHosts):
         hosts = samples.control_planes if names else ()
         values = {host: self._host(variables, host, [], ()) for host in hosts}
         found = rules_variables.differing(Inventory({CONTROL_PLANE: hosts}, values), Surroundings(date.min))
-        return [replace(one, level=WARNING) for one in found if one.variable in names]
+        return [replace(finding, level=WARNING) for finding in found if finding.variable in names]
 
     def _joining(self, variables: Mapping[str, Any]) -> list[Joining]:
         """Hosts that are mapped to this collection's groups from other tools' groups or by kubeops_groups."""
@@ -275,8 +284,8 @@ class ActionModule(OnceForAllHosts):
         names = optional.union(OTHER_VARIABLES)
         hosts = {host: self._host(variables, host, broken, names) for host in Inventory(groups, {}).hosts}
         broken = [finding for finding in broken if finding.variable not in optional]
-        for one in new:
-            hosts[one.host].update(one.variables)
+        for joining in new:
+            hosts[joining.host].update(joining.variables)
         known = {name for values in hosts.values() for name in values} | {finding.variable for finding in broken}
         play = {**environment(), **self._play(variables, known), **shared(observed.live(variables))}
         return Inventory(groups, {host: {**play, **values} for host, values in hosts.items()}), broken
@@ -301,9 +310,9 @@ class ActionModule(OnceForAllHosts):
         return {name: as_strings(self._templar.template(variables[name])) for name in names}
 
     def _conclude(self, result: dict[str, Any], found: list[Finding], ignore: Mapping[str, str]) -> dict[str, Any]:
-        failing = {one.variable for one in found if one.rule == TEMPLATE_RULE}
+        failing = {finding.variable for finding in found if finding.rule == TEMPLATE_RULE}
         # Other rules take such a variable for unset.
-        found = [one for one in found if one.rule == TEMPLATE_RULE or one.variable not in failing]
+        found = [finding for finding in found if finding.rule == TEMPLATE_RULE or finding.variable not in failing]
         left, ignored = findings_of.without_ignored(map(self._without_secrets, findings_of.merge(found)), ignore)
         errors = errors_left(left, {})
         result.update(
@@ -363,9 +372,15 @@ def ignored_variables(
     given = rules_names.Given(ours, frozenset(extra), names, referenced, alone, typed, limited)
     split = rules_inputs.split_values(extra_vars.typed_words(), referenced)
     switches = [] if check_mode else [*rules_inputs.dry_run_switches(given, extra)]
-    others = (one for one in rules_names.check(given) if one.variable not in {switch.variable for switch in switches})
+    others = (
+        finding
+        for finding in rules_names.check(given)
+        if finding.variable not in {switch.variable for switch in switches}
+    )
     nulls = (
-        one for name in null for one in rules_inputs.null_value(given, name, extra_vars.role_option(name), null[name])
+        finding
+        for name in null
+        for finding in rules_inputs.null_value(given, name, extra_vars.role_option(name), null[name])
     )
     return [*split, *switches, *others, *nulls, *rules_names.blank(sorted(overridden))]
 

@@ -74,7 +74,7 @@ def changes_of(here: host.Host, options: Mapping[str, Any]) -> Iterator[Change]:
     if options["upgrade"]:
         yield from sources.of_upgrade(options["upgrade"])
     for stage, name in (options["results"] or {}).items():
-        seen = {one: observed.raw(here.hostvars, one).get(name) or {} for one in here["ansible_play_hosts"]}
+        seen = {member: observed.raw(here.hostvars, member).get(name) or {} for member in here["ansible_play_hosts"]}
         yield from sources.of_results(stage, seen)
 
 

@@ -224,7 +224,9 @@ def options(given: Mapping[str, Any], batches: Callable[[Hop], Batches]) -> Opti
 def etcd_patches(images: Iterable[Mapping[str, Any]]) -> tuple[etcd.Version, ...]:
     """The intermediate etcd releases that can be installed. images: of the bundle; without any, nodes pull."""
     names = {image["name"].rpartition("/")[2] for image in images}
-    return tuple(one for one in etcd.OLDEST_BEFORE.values() if not names or f"etcd:{etcd.image_tag(one)}" in names)
+    return tuple(
+        version for version in etcd.OLDEST_BEFORE.values() if not names or f"etcd:{etcd.image_tag(version)}" in names
+    )
 
 
 def require_reasons(skip: Mapping[str, Any]) -> None:

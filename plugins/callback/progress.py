@@ -201,12 +201,12 @@ class CallbackModule(DefaultCallback):
 
     def _successes(self, host: str, task: Any, done: list[Mapping[str, Any]]) -> Iterator[Entry]:
         """The changes, and the messages of debug and similar tasks."""
-        changed, diff = [one for one in done if one.get("changed")], self._diffs.pop(host, "")
+        changed, diff = [item for item in done if item.get("changed")], self._diffs.pop(host, "")
         if changed:
             yield Entry(run.CHANGED, self._name(task), results.changes(changed, host), diff)
-        messages = [one for one in done if is_message(one)]
+        messages = [item for item in done if is_message(item)]
         if messages and task.action not in QUIET:
-            yield Entry(run.MESSAGE, self._name(task), "\n".join(results.message(one) for one in messages))
+            yield Entry(run.MESSAGE, self._name(task), "\n".join(results.message(message) for message in messages))
 
     def _every_moment(self) -> None:
         now, columns = time.monotonic(), output.columns()

@@ -34,7 +34,7 @@ def addon_images(addons: Sequence[Any]) -> list[str]:
     listed = [addons] if isinstance(addons, str) else addons
     names = [str(addon) for addon in listed if not isinstance(addon, Mapping)]
     mappings = [addon for addon in listed if isinstance(addon, Mapping) and set(addon) <= {"name", "state"}]
-    names += [one["name"] for one in mappings if one.get("name") in IMAGES and one.get("state") != "absent"]
+    names += [addon["name"] for addon in mappings if addon.get("name") in IMAGES and addon.get("state") != "absent"]
     for name in names:
         if name not in IMAGES:
             raise AnsibleFilterError(f"{name!r} is not a known add-on. Fix: use one of {', '.join(sorted(IMAGES))}.")

@@ -92,7 +92,10 @@ def open_connection(task: Any, context: Any, own: Mapping[str, Any], host: str, 
         if plugin is not None:
             # A plugin's options are registered under the name that loaded it, which may differ from ansible_name.
             names = C.config.get_plugin_vars(kind, plugin._load_name)
-            plugin.set_options(task_keys=keys, var_options={one: variables[one] for one in names if one in variables})
+            plugin.set_options(
+                task_keys=keys,
+                var_options={variable: variables[variable] for variable in names if variable in variables},
+            )
     return connection
 
 

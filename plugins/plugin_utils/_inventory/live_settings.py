@@ -194,7 +194,9 @@ def overridden(manual: Mapping[str, Settings], given: Given) -> Iterator[str]:
         wanted = given.get(flags) or {}
         for name, values in own.flags.items():
             flag, owner = f"{component} runs with --{name}={','.join(values)}", FLAG_OWNERS.get(name)
-            if name in wanted and [one["value"] for one in as_arguments({name: wanted[name]})] != list(values):
+            if name in wanted and [argument["value"] for argument in as_arguments({name: wanted[name]})] != list(
+                values
+            ):
                 yield f"{flag}, but the value in {flags} replaces it"
             elif name not in wanted and owner in given:
                 yield f"{flag}, but {owner} decides that flag"

@@ -221,11 +221,11 @@ def as_int(value: Any, default: int) -> int:
         return default
 
 
-def overlap(one: Network, other: Network) -> bool:
+def overlap(network: Network, other: Network) -> bool:
     """Whether the networks overlap."""
-    if isinstance(one, IPv4Network) and isinstance(other, IPv4Network):
-        return one.overlaps(other)
-    return isinstance(one, IPv6Network) and isinstance(other, IPv6Network) and one.overlaps(other)
+    if isinstance(network, IPv4Network) and isinstance(other, IPv4Network):
+        return network.overlaps(other)
+    return isinstance(network, IPv6Network) and isinstance(other, IPv6Network) and network.overlaps(other)
 
 
 def each_value(inventory: Inventory, name: str) -> list[tuple[tuple[str, ...], Any]]:

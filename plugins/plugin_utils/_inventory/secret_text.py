@@ -26,7 +26,9 @@ def strings(value: Any) -> Iterator[str]:
 def hidden(text: str, secrets: Collection[str]) -> str:
     """The text without the secrets."""
     longest_first = sorted(secrets, key=len, reverse=True)
-    patterns = [re.escape(one) if len(one) >= PART else rf"(?<!\w){re.escape(one)}(?!\w)" for one in longest_first]
+    patterns = [
+        re.escape(secret) if len(secret) >= PART else rf"(?<!\w){re.escape(secret)}(?!\w)" for secret in longest_first
+    ]
     return re.sub("|".join(patterns), HIDDEN, text) if patterns else text
 
 

@@ -56,10 +56,11 @@ def subnets(
     given = networks_or_none(inventory.value(variable))
     if instead_of is not None:
         return ",".join(
-            str(subnet(inventory, variable, one.version, avoid) if one == instead_of else one) for one in given
+            str(subnet(inventory, variable, current.version, avoid) if current == instead_of else current)
+            for current in given
         )
-    families = dict.fromkeys(one.version for one in networks_or_none(inventory.value(_other(variable))))
-    kept: dict[int, Network] = {one.version: one for one in reversed(given)}
+    families = dict.fromkeys(network.version for network in networks_or_none(inventory.value(_other(variable))))
+    kept: dict[int, Network] = {current.version: current for current in reversed(given)}
     return ",".join(str(kept.get(family) or subnet(inventory, variable, family)) for family in families or (4,))
 
 
@@ -69,7 +70,7 @@ def other_subnet(inventory: Inventory, variable: str, network: Network, avoid: S
         return write(variable, subnets(inventory, variable, network, avoid))
     free = subnet(inventory, SERVICE_SUBNET, network.version, [*avoid, *inventory.networks(SERVICE_SUBNET)])
     other = ip_network(f"{free[0]}/{max(free.prefixlen, network.prefixlen)}")
-    return write(variable, [str(other if one == network else one) for one in inventory.networks(variable)])
+    return write(variable, [str(other if current == network else current) for current in inventory.networks(variable)])
 
 
 def subnet(inventory: Inventory, variable: str, family: int, avoid: Sequence[Network] = ()) -> Network:
@@ -83,7 +84,7 @@ def subnet(inventory: Inventory, variable: str, family: int, avoid: Sequence[Net
     taken += [ip_network(address) for address in map(as_address, used) if address]
     first = usual.supernet(new_prefix=prefix)
     candidates = (first, *_private(family, prefix))
-    return next((one for one in candidates if not any(overlap(one, other) for other in taken)), first)
+    return next((candidate for candidate in candidates if not any(overlap(candidate, other) for other in taken)), first)
 
 
 def _other(variable: str) -> str:

@@ -30,11 +30,11 @@ FIXES = {
 def reasons(task: Any, found: Mapping[str, Any]) -> Iterator[tuple[str, Sequence[str]]]:
     """Each reason, with the hosts that it is about if these are not the task's."""
     findings = found.get("findings") or () if task.action.startswith(COLLECTION) else ()
-    about = [one.get("hosts") or ("inventory",) for one in findings if one["level"] == ERROR]
+    about = [finding.get("hosts") or ("inventory",) for finding in findings if finding["level"] == ERROR]
     # The logs in the evidence would push the cause off the screen again.
-    for index, one in enumerate(failures(task, {**found, "findings": findings, "evidence": None})):
-        fix = one.fix or _missing_fix(one.message) or (TO_REACH if found.get("unreachable") else "")
-        lines = [one.rule or one.task, one.message, f"Fix: {fix}" if fix else ""]
+    for index, failure in enumerate(failures(task, {**found, "findings": findings, "evidence": None})):
+        fix = failure.fix or _missing_fix(failure.message) or (TO_REACH if found.get("unreachable") else "")
+        lines = [failure.rule or failure.task, failure.message, f"Fix: {fix}" if fix else ""]
         yield harmless("\n".join(filter(None, lines))), about[index] if about else ()
 
 

@@ -105,11 +105,14 @@ def asked_for(action: str, arguments: Mapping[str, Any]) -> str:
 
 def failures(task: Any, found: Mapping[str, Any]) -> Iterator[Failure]:
     """All reasons why a task failed: each preflight error, and each failed loop item."""
-    name, errors = str(task.name or task.action), [one for one in found.get("findings") or () if one["level"] == ERROR]
+    name, errors = (
+        str(task.name or task.action),
+        [finding for finding in found.get("findings") or () if finding["level"] == ERROR],
+    )
     for error in errors:
         yield Failure((), name, about(error), error["fix"], error["rule"])
     if not errors:
-        items = [one for one in found.get("results") or () if isinstance(one, Mapping) and one.get("failed")]
+        items = [item for item in found.get("results") or () if isinstance(item, Mapping) and item.get("failed")]
         text = harmless(results.failures(items or [found], task.action.startswith(COLLECTION)))
         # Tables have a fix in each row.
         message, __, fix = text.partition("Fix: ") if "\n" not in text else (text, "", "")

@@ -130,7 +130,7 @@ def metrics(plan: Document, checked_at: float) -> str:
 
 
 def _cells(changes: Sequence[Change]) -> tuple[str, ...]:
-    one = changes[0]
+    first = changes[0]
     seconds = typical.total((change.stage, change.seconds) for change in changes)
     hosts = some([change.host for change in changes])
-    return one.stage, hosts, readable(one.change), one.reason, typical.about(seconds)
+    return first.stage, hosts, readable(first.change), first.reason, typical.about(seconds)

@@ -53,7 +53,10 @@ def signers(runner: Runner, content: bytes, signature: Path, approvers: Path, of
         key = _signing_key(runner, signed, files[:2], of)
         # find-principals stops at the first line with the key. It is needed for the principals of a certificate.
         found = runner.run(["ssh-keygen", "-Y", "find-principals", *files], check=False, timeout=TIMEOUT)
-        names = [*found.stdout.splitlines(), *(name for one in listed if one.fingerprint == key for name in one.names)]
+        names = [
+            *found.stdout.splitlines(),
+            *(name for signer in listed if signer.fingerprint == key for name in signer.names),
+        ]
         if not any(_verified(runner, signed, ["verify", "-I", name, *files], of) for name in names):
             raise _unknown(key, approvers, of, listed=bool(names))
     return list(dict.fromkeys(names))

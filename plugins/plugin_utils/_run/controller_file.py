@@ -85,7 +85,7 @@ def _kind(text: str) -> object:
         document = None
     if isinstance(document, dict):
         return sorted(document)
-    if isinstance(document, list) and all(isinstance(one, dict) and "rule" in one for one in document):
+    if isinstance(document, list) and all(isinstance(entry, dict) and "rule" in entry for entry in document):
         return "findings"
     lines = text.splitlines()
     if any(line.startswith(("# HELP ", "# TYPE ")) for line in lines[:2]):

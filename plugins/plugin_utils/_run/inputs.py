@@ -54,7 +54,11 @@ def of_task(host: Host, inputs: Mapping[str, Any], per_host: Mapping[str, str]) 
 def parameters(function: Callable[..., Any]) -> dict[str, bool]:
     """The inputs that a function takes, and whether each is required."""
     found = inspect.signature(function).parameters.values()
-    return {one.name: one.default is one.empty for one in found if one.kind is one.KEYWORD_ONLY}
+    return {
+        parameter.name: parameter.default is parameter.empty
+        for parameter in found
+        if parameter.kind is parameter.KEYWORD_ONLY
+    }
 
 
 def bound(function: Callable[..., T], inputs: Mapping[str, Any]) -> Callable[..., T]:

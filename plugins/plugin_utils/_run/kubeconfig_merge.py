@@ -89,7 +89,10 @@ def read(data: bytes) -> Document:
 def trusts(cluster: Document, authorities: bytes) -> bool:
     """Whether a cluster entry embeds one of these CAs. During a rotation, either side may have two."""
     try:
-        own, wanted = ({one.der for one in load.certificates(pem)} for pem in (_data(cluster, CA_DATA), authorities))
+        own, wanted = (
+            {certificate.der for certificate in load.certificates(pem)}
+            for pem in (_data(cluster, CA_DATA), authorities)
+        )
     except Unreadable:
         return False  # an entry without a readable CA is not known to be this cluster
     return bool(own & wanted)
@@ -146,7 +149,8 @@ def _own_context(document: Document, clusters: Collection[str], own: Document) -
             if body.get("cluster") != cluster or not _common_name(user) or _common_name(user) != _common_name(own):
                 continue
             shared = any(
-                one.get("user") == body["user"] and one.get("cluster") not in same for one in contexts.values()
+                context.get("user") == body["user"] and context.get("cluster") not in same
+                for context in contexts.values()
             )
             if not shared or user.get(KEY_DATA) == own.get(KEY_DATA):
                 return name
@@ -202,7 +206,7 @@ def _edited(node: yaml.Node | None, old: Any, new: Any) -> yaml.Node:
     if node is not None and old == new:
         return node
     if isinstance(node, yaml.SequenceNode) and isinstance(new, list):
-        items = [_edited(*each) for each in zip(node.value, old, new)]
+        items = [_edited(*versions) for versions in zip(node.value, old, new)]
         return yaml.SequenceNode(node.tag, [*items, *map(_node, new[len(old) :])])
     if isinstance(node, yaml.MappingNode) and isinstance(new, dict):
         pairs = [

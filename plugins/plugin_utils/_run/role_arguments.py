@@ -51,7 +51,7 @@ def of_playbooks(
     need facts.
     """
     declared = [playbooks.BY_NAME[name] for name in names]
-    options = {name for name in set().union(*given.values()) if any(_is_option(one, name) for one in declared)}
+    options = {name for name in set().union(*given.values()) if any(_is_option(option, name) for option in declared)}
     for name in sorted(options - {*_outranking({}, options, variables)}):
         spec, wrong = {name: role_option(name)}, dict[str, list[str]]()
         for host, own in given.items():

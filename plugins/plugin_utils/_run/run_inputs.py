@@ -31,12 +31,12 @@ def findings(playbook: Playbook, host: Host, variables: Mapping[str, Any]) -> It
     """Check the shared inputs on every host of the play, because any of them may be the one that reads them."""
     names = {name: shared for shared, own in playbook.shared_inputs.items() for name in (shared, own)}
     given = {name for name in names if is_given(variables, name)}
-    for one in variables["ansible_play_hosts_all"]:
-        present = given | (names.keys() & observed.raw(host.hostvars, one).keys())
+    for member in variables["ansible_play_hosts_all"]:
+        present = given | (names.keys() & observed.raw(host.hostvars, member).keys())
         values = {}
         for name in present:
             try:
-                value = host[name] if name in given else host.hostvars[one][name]
+                value = host[name] if name in given else host.hostvars[member][name]
             except AnsibleError:
                 continue  # reported by the task that needs it
             values[name] = ",".join(named(value)) if names[name] == NODE else _expanded(str(value or ""))

@@ -43,7 +43,7 @@ def fingerprint(hostvars: Mapping[str, Mapping[str, Any]], hosts: Iterable[str],
             settings[name] = hashes or settings[name]
         digest.update(json.dumps([host, settings], sort_keys=True).encode())
         values = [value for name, value in settings.items() if not name.endswith(WRITTEN)]
-        paths.update((one, directory) for one in leaves(values) if isinstance(one, str))
+        paths.update((leaf, directory) for leaf in leaves(values) if isinstance(leaf, str))
     for path in sorted(paths):
         for content in _contents(*path):
             digest.update(hashlib.sha256(content).digest())

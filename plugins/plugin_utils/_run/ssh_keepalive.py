@@ -59,7 +59,9 @@ def host_variables(hosts: Sequence[str], hostvars: Mapping[str, Mapping[str, Any
     connections = [found for name in hosts if (found := _connection(name, hostvars[name]))]
     with ThreadPoolExecutor(8) as pool:
         added = map(settings, connections, pool.map(configured, connections))
-        return [{"name": one.host, **variables} for one, variables in zip(connections, added) if variables]
+        return [
+            {"name": connection.host, **variables} for connection, variables in zip(connections, added) if variables
+        ]
 
 
 def settings(connection: Connection, user_set: frozenset[str]) -> dict[str, str]:
@@ -67,7 +69,10 @@ def settings(connection: Connection, user_set: frozenset[str]) -> dict[str, str]
     if INTERVAL in user_set:
         return {}
     # Extra variables and host_vars files outrank add_host, so extend an option that is not set by a variable.
-    option = next((one for one in ("ssh_args", "ssh_common_args") if one not in connection.variables), "ssh_args")
+    option = next(
+        (candidate for candidate in ("ssh_args", "ssh_common_args") if candidate not in connection.variables),
+        "ssh_args",
+    )
     added = " ".join(f"-o {name}={value}" for name, value in DEFAULTS.items() if name not in user_set)
     found = {f"ansible_{option}": f"{connection.options[option]} {added}".strip()}
     # Only the master connection sends keep-alives. One that an earlier ansible command left open has none.
@@ -117,10 +122,16 @@ def _connection(name: str, hostvars: Mapping[str, Any]) -> Connection | None:
         ) not in SSH_PLUGIN:
             return None
         # Passwords and keys are not needed, and may come from slow lookups.
-        names = [one for one in C.config.get_plugin_vars("connection", "ssh") if "pass" not in one and "key" not in one]
-        variables = {one: hostvars[one] for one in names if one in hostvars}
-        options = {one: _option(one, variables) for one in OPTIONS}
-        found = Connection(name, options, frozenset(one for one in OPTIONS if f"ansible_{one}" in variables))
+        names = [
+            variable
+            for variable in C.config.get_plugin_vars("connection", "ssh")
+            if "pass" not in variable and "key" not in variable
+        ]
+        variables = {variable: hostvars[variable] for variable in names if variable in hostvars}
+        options = {candidate: _option(candidate, variables) for candidate in OPTIONS}
+        found = Connection(
+            name, options, frozenset(candidate for candidate in OPTIONS if f"ansible_{candidate}" in variables)
+        )
         unresolved = any("{{" in word for word in (*found.arguments, *options.values()))
     except (AnsibleError, ValueError):
         # An undefined variable or an unbalanced quote: a later task may define it, or else reports it.

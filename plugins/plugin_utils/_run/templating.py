@@ -53,7 +53,7 @@ def leaves(value: Any) -> Iterator[Any]:
 
 def templates_in(value: Any) -> list[str]:
     """The strings with Jinja in a value that was not templated."""
-    return [one for one in leaves(value) if isinstance(one, str) and ("{{" in one or "{%" in one)]
+    return [leaf for leaf in leaves(value) if isinstance(leaf, str) and ("{{" in leaf or "{%" in leaf)]
 
 
 def reason(error: Exception) -> str:

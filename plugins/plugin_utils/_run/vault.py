@@ -61,7 +61,7 @@ class Vault:
         found = {*self._host.live.get("encrypted", ())}
         uses: dict[str, set[str]] = {}
         for name, value in self._definitions():
-            code = " ".join(part for one in leaves(value) if isinstance(one, str) for part in _JINJA.findall(one))
+            code = " ".join(part for leaf in leaves(value) if isinstance(leaf, str) for part in _JINJA.findall(leaf))
             words = set(re.findall(r"\w+", code))
             uses.setdefault(name, set()).update(words)
             if inline_vault.is_in(value) or "unvault" in words or (_OPAQUE.search(code) and _has_password()):

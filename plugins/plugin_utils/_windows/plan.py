@@ -196,4 +196,4 @@ def _join(worker: Worker, facts: Facts) -> Iterator[Step]:
 
 def binary(worker: Worker, name: str) -> Binary:
     """A binary or archive of the worker, by name."""
-    return next(one for one in (*worker.binaries, *worker.archives) if one.name == name)
+    return next(download for download in (*worker.binaries, *worker.archives) if download.name == name)

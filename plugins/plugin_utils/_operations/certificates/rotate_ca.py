@@ -104,7 +104,9 @@ def disruption(host: Host, dry_run: DryRun, *, seen: Result) -> Disruption | Non
     name = host["rotate_ca_stage"]
     if name not in (*RESTARTED, model.SWITCHED) or host.name not in host.group("control_plane"):
         return None
-    untouched = {one["name"] for one in seen.get("authorities", ()) if one["reached"] == model.NOTHING}
+    untouched = {
+        authority["name"] for authority in seen.get("authorities", ()) if authority["reached"] == model.NOTHING
+    }
     if name in RESTARTED and untouched >= {model.CLUSTER, model.ETCD}:
         return Disruption(RESTARTED[name])
     return of_plan(dry_run())

@@ -60,21 +60,21 @@ class Batch:
 def batches(wanted: Any) -> list[Batch]:
     """Removals in reverse order, then the other add-ons in order. Raises Refusal for an invalid entry."""
     single = [_batch(entry) for entry in ([wanted] if isinstance(wanted, (str, Mapping)) else wanted or ())]
-    releases = Counter(one.chart.release for one in single if one.chart)
+    releases = Counter(batch.chart.release for batch in single if batch.chart)
     for name in (name for name, count in releases.items() if count > 1):
         raise Refusal(f"{VARIABLE} lists the {name} twice", fix="keep one entry for each release", rule="addons")
-    found = [one for one in reversed(single) if one.absent]
-    for one in (one for one in single if not one.absent):
-        if found and not (one.chart or found[-1].chart or found[-1].absent):
-            found[-1] = Batch((*found[-1].names, *one.names), False, entries=(*found[-1].entries, *one.entries))
+    found = [batch for batch in reversed(single) if batch.absent]
+    for batch in (batch for batch in single if not batch.absent):
+        if found and not (batch.chart or found[-1].chart or found[-1].absent):
+            found[-1] = Batch((*found[-1].names, *batch.names), False, entries=(*found[-1].entries, *batch.entries))
         else:
-            found.append(one)
+            found.append(batch)
     return found
 
 
 def _batch(wanted: Any) -> Batch:
     entry = wanted if isinstance(wanted, Mapping) else {"name": wanted}
-    name, sources = str(entry.get("name") or ""), [one for one in SOURCES if entry.get(one)]
+    name, sources = str(entry.get("name") or ""), [field for field in SOURCES if entry.get(field)]
     if sources == ["chart"] or (entry.get("state") == ABSENT and entry.get("namespace") and not sources):
         where, values = f"{VARIABLE}, {name}", charts.plain(entry.get("values"))
         chart = charts.parse(
@@ -92,7 +92,9 @@ def _batch(wanted: Any) -> Batch:
             rule="addons",
         )
     known = ("name", "state", *KEYS.get(sources[0], ())) if sources else entry
-    for other in (one for one in entry if one not in known and (entry[one] or one not in (*SOURCES, "sha256"))):
+    for other in (
+        field for field in entry if field not in known and (entry[field] or field not in (*SOURCES, "sha256"))
+    ):
         fix = f"use only {', '.join(known)}" + ("; set it in the objects' metadata" if other == "namespace" else "")
         raise Refusal(f"Invalid add-on in {VARIABLE}, {name}", f"unknown key {other}", fix, rule="addons")
     if entry.get("state", PRESENT) not in (PRESENT, ABSENT):
@@ -133,9 +135,9 @@ def changes(_host: Host, *, compared: Result) -> dict[str, Any]:
 def workloads(items: Iterable[Mapping[str, Any]]) -> list[dict[str, str]]:
     """The workloads that must become ready."""
     return [
-        {"kind": one["kind"], "name": key(one).name, "namespace": key(one).namespace}
-        for one in items
-        if one["kind"] in WORKLOADS and one["apiVersion"] == workload.APPS
+        {"kind": item["kind"], "name": key(item).name, "namespace": key(item).namespace}
+        for item in items
+        if item["kind"] in WORKLOADS and item["apiVersion"] == workload.APPS
     ]
 
 
@@ -162,7 +164,7 @@ def apply(planes: ControlPlanes, host: Host, options: Mapping[str, Any]) -> dict
     if batch.chart:
         settings = deploy.Options(int(host["addons_timeout"]), host.yes("addons_force_conflicts"), planes.check_mode)
         return deploy.ensure(planes, batch.chart, _package(host, batch.chart), settings).as_result()
-    items = [one for one in objects(host, batch) if not (batch.absent and one["kind"] in KEPT)]
+    items = [item for item in objects(host, batch) if not (batch.absent and item["kind"] in KEPT)]
     arguments = {"state": ABSENT if batch.absent else PRESENT, "force_conflicts": host["addons_force_conflicts"]}
     # In check mode, earlier batches have not created their definitions and namespaces.
     return _apply_objects(planes, items, arguments, lenient=batch.absent or (planes.check_mode and index > 0))
@@ -177,10 +179,10 @@ def _apply_objects(
     name, result = planes.run(APPLY, {**arguments, "content": as_list(items)}, patience=PATIENCE_SECONDS)
     seen = str(result.get("seen", "")) if lenient and result.get("failed") else ""
     kinds, namespaces = deploy.UNKNOWN_KIND.findall(seen), UNKNOWN_NAMESPACE.findall(seen)
-    missing = [one for one in items if one["kind"] in kinds or key(one).namespace in namespaces]
+    missing = [item for item in items if item["kind"] in kinds or key(item).namespace in namespaces]
     if not missing:
         return {**result, "control_plane": name}
-    result = _apply_objects(planes, [one for one in items if one not in missing], arguments, lenient)
+    result = _apply_objects(planes, [item for item in items if item not in missing], arguments, lenient)
     if result.get("failed") or arguments["state"] == ABSENT:
         return result
     new = apply_plan.make(missing, {}, {}).as_result()
@@ -195,7 +197,7 @@ def _package(host: Host, chart: Chart) -> Package | None:
 
 def objects(host: Host, batch: Batch) -> list[dict[str, Any]]:
     """The objects of a batch's manifests."""
-    return [one for entry in batch.entries for one in _of(host, entry)]
+    return [item for entry in batch.entries for item in _of(host, entry)]
 
 
 def _of(host: Host, given: Mapping[str, Any]) -> Iterable[dict[str, Any]]:
@@ -232,14 +234,14 @@ def _named(text: str) -> str:
 
 def pinned(host: Host, found: Iterable[dict[str, Any]]) -> Iterator[dict[str, Any]]:
     """Set the pinned images, and whether metrics-server verifies kubelet certificates."""
-    for one in found:
-        if one["kind"] in WORKLOADS:
-            for container in one["spec"]["template"]["spec"]["containers"]:
+    for item in found:
+        if item["kind"] in WORKLOADS:
+            for container in item["spec"]["template"]["spec"]["containers"]:
                 name = container["image"]
                 container["image"] = image(host, name)
                 if name == "metrics-server" and not hardening.serving_certificates(host):
                     container["args"].append(UNVERIFIED)
-        yield one
+        yield item
 
 
 def image(host: Host, name: str) -> str:

@@ -43,7 +43,7 @@ def in_use(host: Host, path: str, text: str) -> str:
     seen = [node.get("api_server_files") or {} for node in nodes if node and node.get("state") != "absent"]
     earlier = [old for old in seen[0] if old != path and _stem(old) == _stem(path)] if seen else []
     wanted = key_order.fingerprint(text) if earlier else ""
-    return next((old for old in earlier if wanted and all(one.get(old) == wanted for one in seen)), path)
+    return next((old for old in earlier if wanted and all(node.get(old) == wanted for node in seen)), path)
 
 
 def _stem(path: str) -> str:
@@ -65,7 +65,7 @@ def added_to(host: Host, component: dict[str, Any]) -> dict[str, Any]:
     flags.update({flag: in_use(host, path, text) for flag, path, text in _contents(host)})
     volumes = component["extra_volumes"]
     if any(_is_ours(flag, value) for flag, value in flags.items()):
-        volumes = [VOLUME, *(one for one in volumes if one.get("name") != API_SERVER_VOLUME)]
+        volumes = [VOLUME, *(volume for volume in volumes if volume.get("name") != API_SERVER_VOLUME)]
     return {**component, "extra_args": flags, "extra_volumes": volumes}
 
 

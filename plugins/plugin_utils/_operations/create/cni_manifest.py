@@ -131,7 +131,9 @@ _SET_SUBNETS: dict[str, Callable[[list[Document], list[str]], None]] = {"flannel
 
 def _containers(documents: Iterable[Document], name: str) -> list[Document]:
     """The containers of this name in all DaemonSets."""
-    pods = (one["spec"]["template"].get("spec", {}) for one in documents if one.get("kind") == "DaemonSet")
+    pods = (
+        document["spec"]["template"].get("spec", {}) for document in documents if document.get("kind") == "DaemonSet"
+    )
     return [container for pod in pods for container in pod.get("containers", ()) if container.get("name") == name]
 
 

@@ -161,7 +161,7 @@ def extra_handlers(host: Host) -> tuple[handlers.Handler, ...]:
     """The node's extra runtime handlers, except the one that NVIDIA's GPU Operator writes."""
     theirs = handlers.NVIDIA if (host.node.get("nvidia") or {}).get("operator") else ""
     try:
-        return tuple(one for one in handlers.parse(host.get("kubeops_node_runtimes")) if one.name != theirs)
+        return tuple(handler for handler in handlers.parse(host.get("kubeops_node_runtimes")) if handler.name != theirs)
     except ValueError as error:
         raise KubeopsError(f"kubeops_node_runtimes {error}", fix="write a list such as [crun, runsc]") from None
 
@@ -196,7 +196,8 @@ def own_settings(host: Host) -> list[effective.Keys]:
     if host["kubeops_container_runtime"] == "containerd":
         plugin = effective.RUNTIME if numbers(parse_version(version(host))) >= (2,) else effective.OLD_CRI
         found += [
-            ("plugins", plugin, "containerd", "runtimes", one.name, "runtime_type") for one in extra_handlers(host)
+            ("plugins", plugin, "containerd", "runtimes", handler.name, "runtime_type")
+            for handler in extra_handlers(host)
         ]
     return found
 

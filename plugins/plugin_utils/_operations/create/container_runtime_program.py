@@ -108,7 +108,7 @@ def refusals(host: Host) -> Iterator[Refusal]:
 def _outdated_crun(host: Host) -> Iterator[Refusal]:
     """An older crun rejects the OCI specification 1.2, which containerd 2 writes (crun's NEWS for 1.14.3)."""
     crun, version = (host.node.get("binaries") or {}).get("crun") or {}, wanted_version(host) or found_version(host)
-    used = any(one.name == "crun" and one.path in ("", crun.get("path")) for one in extra_handlers(host))
+    used = any(handler.name == "crun" and handler.path in ("", crun.get("path")) for handler in extra_handlers(host))
     if not used or host["kubeops_container_runtime"] != "containerd" or numbers(version) < (2,):
         return
     if () < numbers(str(crun.get("version") or "")) < (1, 14, 3):

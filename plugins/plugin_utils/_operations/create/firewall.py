@@ -62,7 +62,7 @@ def sources(host: Host) -> list[str]:
     groups = (LEFT_ALONE,) if listed else (*GROUPS, LEFT_ALONE)
     names = unique(*map(host.group, groups))
     hosts = cluster_nodes(names, host.hostvars) if names else []
-    return unique(listed or [], host_networks(address for one in hosts for address in one["addresses"]))
+    return unique(listed or [], host_networks(address for peer in hosts for address in peer["addresses"]))
 
 
 def private_subnets(attached: Iterable[Address]) -> list[str]:

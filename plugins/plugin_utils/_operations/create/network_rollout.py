@@ -237,7 +237,10 @@ def _switch_or_revert(rollout: Rollout, found: Mapping[str, Any], node: str, mod
         _switch(rollout, found, node, mode, wanted)
     except KubeopsError as error:
         # After an interrupted run, the node may have the new mode already.
-        previous = next((one for one in (found["modes"].get(node), found["stored"]) if one and one != mode), "")
+        previous = next(
+            (candidate for candidate in (found["modes"].get(node), found["stored"]) if candidate and candidate != mode),
+            "",
+        )
         raise KubeopsError(
             f"kube-proxy does not work in {mode} mode on node {node}. {_revert(rollout, found, node, previous)}",
             seen=error.brief,

@@ -78,6 +78,6 @@ def _set_for_a_node(host: Host) -> bool:
 
 
 def _patches(host: Host, directories: Iterable[Any]) -> Iterator[str]:
-    for directory in {str(one) for one in directories if one}:
+    for directory in {str(path) for path in directories if path}:
         found = [str(path) for path in Path(host.find(directory)).glob("kubeletconfiguration*") if path.is_file()]
         yield from (file["content"] for file in patch_files(found, directory))

@@ -29,7 +29,11 @@ def patch_files(
     """One entry of managed_files for each patch. kubelet: the node's own settings."""
     # A newer kubeadm may have more targets, and skips the files of others.
     wanted = (patch_names.is_read, patch_names.has_other_target)
-    contents = {path.name: _text(path) for path in map(Path, sorted(sources)) if any(one(path.name) for one in wanted)}
+    contents = {
+        path.name: _text(path)
+        for path in map(Path, sorted(sources))
+        if any(content_of(path.name) for content_of in wanted)
+    }
     if kubelet:
         fields = overlay.read("KubeletConfiguration", kubelet).fields
         contents[NODE_PATCH] = json.dumps(fields, indent=2, sort_keys=True, default=str) + "\n"
@@ -43,7 +47,7 @@ def addon_marks(host: Host, files: Sequence[Mapping[str, str]]) -> list[dict[str
 
     None if the control plane nodes have different patches: each would replace the add-ons with its own, in every run.
     """
-    marks = addon_patches.marks({Path(one["path"]).name: one["content"] for one in files})
+    marks = addon_patches.marks({Path(file["path"]).name: file["content"] for file in files})
     if not marks or host.name not in host.group("control_plane"):
         return []
     peers = [host.hostvars[name] for name in host.group("control_plane")]

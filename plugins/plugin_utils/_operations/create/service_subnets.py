@@ -18,8 +18,8 @@ from . import new_nodes
 
 def missing(host: Host) -> dict[str, Any] | None:
     """Options of kube_apply; None if the cluster has them all. Preflight refuses a missing one once it is in use."""
-    wanted = unique([str(one) for one in listed_networks(host.get(EXTRA_SERVICE_SUBNETS))])
-    absent = [one for one in wanted if one not in (host.live.get("service_subnets") or ())]
+    wanted = unique([str(subnet) for subnet in listed_networks(host.get(EXTRA_SERVICE_SUBNETS))])
+    absent = [subnet for subnet in wanted if subnet not in (host.live.get("service_subnets") or ())]
     if not absent or (host.get("ansible_check_mode") and new_nodes.cluster_is_new(host)):
         return None
     return {"content": as_list(map(service_ranges.document, absent))}

@@ -113,9 +113,12 @@ def verify_bundle(host: Host, bundle: Path, versions: Sequence[str]) -> None:
 def _require_verified(trust: Cosign, bundle: Path, found: Sequence[tuple[BundleFile, Verification]]) -> None:
     expected = {kind: trust.signer(kind) for kind in cosign.IDENTITIES}
     unverified = [
-        f"{file.path} ({f'signed by {one.signer}' if one.signer else 'not verified'})"
-        for file, one in found
-        if file.kubernetes and file.kind in expected and one.signer != expected[file.kind] and not one.pinned
+        f"{file.path} ({f'signed by {verification.signer}' if verification.signer else 'not verified'})"
+        for file, verification in found
+        if file.kubernetes
+        and file.kind in expected
+        and verification.signer != expected[file.kind]
+        and not verification.pinned
     ]
     if unverified:
         raise KubeopsError(

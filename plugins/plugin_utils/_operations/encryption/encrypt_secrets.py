@@ -85,12 +85,12 @@ class Run:
         listed.update({name: list(self._listed(name)) for name in etcd.hosts(self.host)})
         return [
             Snapshot(
-                f"{place}:{one['path']}",
-                datetime.fromisoformat(one["taken_at"]),
-                (one["manifest"] or {}).get("encryption_keys"),
+                f"{place}:{snapshot['path']}",
+                datetime.fromisoformat(snapshot["taken_at"]),
+                (snapshot["manifest"] or {}).get("encryption_keys"),
             )
             for place, found in listed.items()
-            for one in found
+            for snapshot in found
         ]
 
     def _listed(self, name: str) -> Iterator[Mapping[str, Any]]:
@@ -150,7 +150,7 @@ def refuse_request(run: Run) -> None:
     """Refuse what needs no observation."""
     host, name = run.host, run.host.setting("kubeops_cluster_name")
     created_before(host.get("encrypt_secrets_key_created_before"), clock.now())
-    if left_out := [one for one in host.group(GROUP) if one not in host["ansible_play_hosts"]]:
+    if left_out := [member for member in host.group(GROUP) if member not in host["ansible_play_hosts"]]:
         raise Refusal(
             "encryption keys must be changed on all control planes in one run",
             f"this run leaves out {some(left_out)}",

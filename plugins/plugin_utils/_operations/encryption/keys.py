@@ -123,14 +123,14 @@ def plan(cluster: Cluster, created_before: datetime = UNDATED, kept: Collection[
     """All remaining steps, in order; raises Refusal. kept: old keys that must stay; None keeps all."""
     require_consistent(cluster)
     key = target(cluster, created_before)
-    old = [] if kept is None else [one for one in cluster.keys if one not in (key, IDENTITY, *kept)]
+    old = [] if kept is None else [other for other in cluster.keys if other not in (key, IDENTITY, *kept)]
     # Keys that an interrupted removal has left on some nodes are not handed out again.
     unused = {*old} - cluster.writers - {*cluster.secrets}
-    shared = [key, *(one for one in cluster.keys if one not in unused)]
+    shared = [key, *(other for other in cluster.keys if other not in unused)]
     added = [_with(node, (*node.active, *node.keys, *shared)) for node in cluster.nodes]
     switched = [_with(node, (key, *node.keys)) for node in added]
-    removed = [_with(node, [one for one in node.keys if one not in old]) for node in switched]
-    stale = sum(count for one, count in cluster.secrets.items() if one != key)
+    removed = [_with(node, [other for other in node.keys if other not in old]) for node in switched]
+    stale = sum(count for other, count in cluster.secrets.items() if other != key)
     record = KeyChange(
         RECORD, CLUSTER, (key,), "add the flag to the kubeadm-config ConfigMap", "joins and upgrades need it"
     )

@@ -226,7 +226,7 @@ def turns(host: Host, *, inspected: PerHost) -> dict[str, Any]:
 
 def _data_state(stats: Result) -> list[bool | None]:
     """Return whether a host has data, and whether etcd has ever run there; None if it was not checked."""
-    return [one.get("stat", {}).get("exists") for one in stats.get("results") or [{}, {}]]
+    return [result.get("stat", {}).get("exists") for result in stats.get("results") or [{}, {}]]
 
 
 def _configured(settings: Result) -> dict[str, str]:
@@ -251,16 +251,16 @@ def _refuse_empty_directory(host: Host, stats: Result, settings: Result) -> None
 def moved(host: Host, stats: PerHost, settings: PerHost) -> dict[str, list[str]]:
     """Return the hosts with data whose member URLs would change, each with the changes."""
     found = {}
-    for one in members(host):
+    for peer in members(host):
         wanted = {
-            "ETCD_ADVERTISE_CLIENT_URLS": one["client_url"],
-            "ETCD_INITIAL_ADVERTISE_PEER_URLS": one["peer_url"],
-            **(host.hostvars[one["host"]].get("etcd_settings") or {}),
+            "ETCD_ADVERTISE_CLIENT_URLS": peer["client_url"],
+            "ETCD_INITIAL_ADVERTISE_PEER_URLS": peer["peer_url"],
+            **(host.hostvars[peer["host"]].get("etcd_settings") or {}),
         }
-        urls = {name: url for name, url in _configured(settings[one["host"]]).items() if name.endswith("_URLS")}
+        urls = {name: url for name, url in _configured(settings[peer["host"]]).items() if name.endswith("_URLS")}
         changes = [f"{name} is {url} and would be {wanted[name]}" for name, url in urls.items() if url != wanted[name]]
-        if changes and _data_state(stats[one["host"]])[0]:
-            found[one["host"]] = changes
+        if changes and _data_state(stats[peer["host"]])[0]:
+            found[peer["host"]] = changes
     return found
 
 

@@ -63,7 +63,10 @@ def _unmanaged(installed: Result) -> unmanaged.Member | None:
 def members(host: Host, installed: PerHost) -> dict[str, Mapping[str, Any]]:
     """Each host's member, with its name and client URL. installed: see etcd_backup_share.share."""
     others = {name: _unmanaged(installed.get(name, {})) for name in host.group("etcd")}
-    return {one["host"]: vars(other) if (other := others.get(one["host"])) else one for one in etcd.members(host)}
+    return {
+        member["host"]: vars(other) if (other := others.get(member["host"])) else member
+        for member in etcd.members(host)
+    }
 
 
 def connection(host: Host, *, installed: PerHost) -> dict[str, Any]:
@@ -81,7 +84,7 @@ class _OtherVariables(Mapping[str, Any]):
 
     def __init__(self, host: Host, name: str) -> None:
         self._host, self._name = host, name
-        self._ours, self._theirs = (observed.raw(host.hostvars, each) for each in (host.name, name))
+        self._ours, self._theirs = (observed.raw(host.hostvars, owner) for owner in (host.name, name))
 
     def __getitem__(self, key: str) -> Any:
         if key == "inventory_hostname":
@@ -231,7 +234,7 @@ def refuse(host: Host) -> None:
             "use time spans with units, such as 12h, 1h 30min or 30s; the interval needs a component of at least 5min",
         )
     given = named(host.get("etcd_backup_recipients"))
-    if wrong := [str(at) for at, one in enumerate(given, 1) if not _is_recipient(one.strip())]:
+    if wrong := [str(at) for at, recipient in enumerate(given, 1) if not _is_recipient(recipient.strip())]:
         raise Refusal(
             "etcd_backup_recipients must list public keys",
             f"entry {', '.join(wrong)} is not one, or has a typing error. It is not shown: it may be a private key",
@@ -259,7 +262,9 @@ def taker(host: Host, *, asked: PerHost, installed: PerHost) -> str:
 
     A partitioned member sees no quorum, and has outdated data. Members that a restore has left out may have a quorum.
     """
-    least = choice.min_revision(one.get("revision", 0) for one in asked.values() if one.get("quorum_lost") is False)
+    least = choice.min_revision(
+        answer.get("revision", 0) for answer in asked.values() if answer.get("quorum_lost") is False
+    )
     current = [name for name, answer in asked.items() if answer.get("revision", 0) >= least]
     found = etcd_rescue_quorum([{"host": name, "asked": asked[name]} for name in current])
     answering = found["quorum"] or found["answering"]
@@ -269,7 +274,7 @@ def taker(host: Host, *, asked: PerHost, installed: PerHost) -> str:
             "No host can get the etcd member list", json.dumps(replies), "fix the error on at least one of these hosts"
         )
     member, leader = asked[answering[0]]["member"]["name"], asked[answering[0]]["leader"]
-    able = {name: one["name"] for name, one in members(host, installed).items() if name in answering}
+    able = {name: entry["name"] for name, entry in members(host, installed).items() if name in answering}
     return choice.taker(member, leader, able)
 
 

@@ -143,8 +143,8 @@ def listing(host: Host) -> dict[str, Any]:
     found = read_catalog(host)
     manifests = _manifests(found, found.entries)
     rows = [
-        (one.path, *_cells(manifests[one.path]), ", ".join(folder.label for folder in found.copies[one]))
-        for one in found.entries
+        (entry.path, *_cells(manifests[entry.path]), ", ".join(folder.label for folder in found.copies[entry]))
+        for entry in found.entries
     ]
     table = columns.aligned([HEADINGS, *rows]) if rows else []
     summary = f"{_cluster_name(host)}: {_summary(found)}"
@@ -152,13 +152,15 @@ def listing(host: Host) -> dict[str, Any]:
 
 
 def _manifests(found: catalog.Catalog, entries: list[Entry]) -> dict[str, Mapping[str, Any]]:
-    read = side_by_side.read({one.path: partial(found.manifest, one) for one in entries}, THREADS)[0]
-    return {one.path: read[one.path] or {} for one in entries}
+    read = side_by_side.read({entry.path: partial(found.manifest, entry) for entry in entries}, THREADS)[0]
+    return {entry.path: read[entry.path] or {} for entry in entries}
 
 
 def namesakes(manifests: Mapping[str, Mapping[str, Any]]) -> list[str]:
     """A warning if these snapshots, oldest first, are from several clusters (pure)."""
-    newest = {one["kubernetes_uid"]: name for name, one in manifests.items() if one.get("kubernetes_uid")}
+    newest = {
+        manifest["kubernetes_uid"]: name for name, manifest in manifests.items() if manifest.get("kubernetes_uid")
+    }
     if len(newest) <= 1:
         return []
     return [

@@ -14,13 +14,13 @@ def etcd_newer_snapshots(
 ) -> list[Mapping[str, Any]]:
     """The snapshots that were taken later. If a time is in the future, revisions count, which need no clock."""
 
-    def is_newer(one: Mapping[str, Any]) -> bool:
-        if taken_at and (postdated or one["postdated"]):
-            return _revision(one) > revision
-        return bool(one["taken_at"] > taken_at)
+    def is_newer(snapshot: Mapping[str, Any]) -> bool:
+        if taken_at and (postdated or snapshot["postdated"]):
+            return _revision(snapshot) > revision
+        return bool(snapshot["taken_at"] > taken_at)
 
-    return sorted(filter(is_newer, known), key=lambda one: (not one["postdated"], one["taken_at"]))
+    return sorted(filter(is_newer, known), key=lambda snapshot: (not snapshot["postdated"], snapshot["taken_at"]))
 
 
-def _revision(one: Mapping[str, Any]) -> int:
-    return int((one["manifest"] or {}).get("revision", 0))
+def _revision(snapshot: Mapping[str, Any]) -> int:
+    return int((snapshot["manifest"] or {}).get("revision", 0))

@@ -70,7 +70,7 @@ def refuse_request(host: Host, *, identity: Result) -> None:
             "The snapshot directory on the controller must be an absolute path", seen, "start it with / or ~/"
         )
     warn_if_lost(directory)
-    unknown = [one for one in ignored(host) if one not in hosts(host)]
+    unknown = [ignored_host for ignored_host in ignored(host) if ignored_host not in hosts(host)]
     if unknown:
         raise Refusal(
             "etcd_rescue_ignore may list only etcd hosts",
@@ -236,7 +236,7 @@ def salvageable(host: Host, asked: PerHost, disks: PerHost) -> list[str]:
     """Hosts with data whose member is not responding."""
     without = [*_quorum_state(host, asked, disks)["answering"], *ignored(host)]
     found = {name: disks[name].get("data") or {} for name in hosts(host)}
-    return [name for name, one in found.items() if name not in without and one.get("has_data", True)]
+    return [name for name, member in found.items() if name not in without and member.get("has_data", True)]
 
 
 def refuse_unsaved(host: Host, *, asked: PerHost, disks: PerHost, running: SavedByHost) -> dict[str, Any]:

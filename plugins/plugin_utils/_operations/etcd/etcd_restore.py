@@ -211,9 +211,9 @@ def find_key(host: Host, *, path: str) -> dict[str, str]:
 def known_snapshots(host: Host, disks: PerHost, controller: Sequence[Result]) -> list[Mapping[str, Any]]:
     """Snapshots of this cluster on its hosts and on the controller."""
     looked = [*(disks[name] for name in unique(host.group("control_plane"), hosts(host))), *controller]
-    found = [one["newest_snapshot"] for one in looked]
-    found += [snapshot for one in looked for snapshot in one["postdated_snapshots"]]
-    return [one for at, one in enumerate(found) if one and one not in found[:at]]
+    found = [result["newest_snapshot"] for result in looked]
+    found += [snapshot for result in looked for snapshot in result["postdated_snapshots"]]
+    return [snapshot for at, snapshot in enumerate(found) if snapshot and snapshot not in found[:at]]
 
 
 def refuse_snapshot(
@@ -303,9 +303,9 @@ def refuse_missing_keys(host: Host, verified: Result, disks: PerHost) -> None:
 def above(host: Host, disks: PerHost, stopped: PerHost, controller: Sequence[Result]) -> int:
     """Return the highest revision that clients may have seen. A running member's is read once it is stopped."""
     looked = [results[name] for results in (disks, stopped) for name in hosts(host)]
-    served = [int((one.get("data") or {}).get("served_revision", 0)) for one in looked]
+    served = [int((result.get("data") or {}).get("served_revision", 0)) for result in looked]
     snapshots = known_snapshots(host, disks, controller)
-    return max(served + [int((one["manifest"] or {}).get("revision", 0)) for one in snapshots])
+    return max(served + [int((snapshot["manifest"] or {}).get("revision", 0)) for snapshot in snapshots])
 
 
 def restore(

@@ -67,7 +67,7 @@ def plan(
     """What is due, from the dry runs of etcd_member on all hosts. Raises Refusal if it is not safe, or cannot help."""
     asker = _asker(host, seen)
     found = seen[asker]
-    alarms = {one["alarm"] for one in found["alarms"]}
+    alarms = {alarm["alarm"] for alarm in found["alarms"]}
     _refuse(nodes, host, found, alarms)
     turns, left_out = _turns(host, found, asker)
     for turn in turns if etcd.stacked(host) or etcd.external(host) else ():
@@ -137,7 +137,7 @@ def needed(found: Result, member: str) -> int:
     """Bytes of the copy that a defragmentation writes (pure)."""
     if any(step["action"] == COMPACT for step in found.get("plan") or ()) and found.get("usage"):
         return usage.Usage.from_dict(found["usage"]).needed
-    return next(int(one["db_size_in_use"]) for one in found["members"] if one["name"] == member)
+    return next(int(candidate["db_size_in_use"]) for candidate in found["members"] if candidate["name"] == member)
 
 
 def require_disk(name: str, disk: Result, size: int) -> None:
@@ -241,7 +241,9 @@ def _turns(host: Host, found: Result, asker: str) -> tuple[list[dict[str, str]],
     for step in (step for step in found.get("plan") or () if step["action"] == DEFRAGMENT):
         member = step["target"]
         hosts = [
-            one["host"] for one in etcd.members(host) if one["name"] == member or one["client_url"] in urls[member]
+            candidate["host"]
+            for candidate in etcd.members(host)
+            if candidate["name"] == member or candidate["client_url"] in urls[member]
         ]
         name = next(iter(hosts), "") if managed else asker
         if name in host["ansible_play_hosts"]:

@@ -48,7 +48,7 @@ def check(values: Values, machines: Sequence[Installed], present: Present, comma
 
     Without a migration, nothing is refused: the snapshot may be what undoes the difference.
     """
-    unfinished = of_records(one["migration"] for one in machines)
+    unfinished = of_records(machine["migration"] for machine in machines)
     if unfinished and unfinished.network:
         _refuse(
             list(_during(values, unfinished, present)),
@@ -59,7 +59,7 @@ def check(values: Values, machines: Sequence[Installed], present: Present, comma
     elif stored.MIGRATION in values:
         evidence = "the snapshot was taken in the middle of a migration of the pod network, which has ended"
         _refuse([evidence], f"use a snapshot from after it. {OBJECTS}")
-    elif any(one["migrated"] for one in machines):
+    elif any(machine["migrated"] for machine in machines):
         _refuse(list(_after(values, machines, present)), f"use a newer snapshot. {OBJECTS}. {REBUILD}")
     if unfinished:
         return [
@@ -94,17 +94,17 @@ def _after(values: Values, machines: Sequence[Installed], present: Present) -> I
     if (*pod_networks(values), plugin) in SUPPORTED:
         yield f"the snapshot has {pod_networks(values)[0]}, but the nodes have {plugin}"
     cidrs = [cidr for node in nodes.values() for cidr in node.pod_cidrs]
-    if any(_is_outside(one, subnet) for one in (*cidrs, *(old.split(",") if plugin == CALICO else ()))):
+    if any(_is_outside(cidr, subnet) for cidr in (*cidrs, *(old.split(",") if plugin == CALICO else ()))):
         yield f"the snapshot has the pod subnet {old or some(cidrs)}, but the nodes have {subnet}"
     # A restore replaces the Nodes if it knows them. By then, flannel would have read the old ones.
     elif machines and not (plugin == BRIDGE and present):
-        sizes = [(_sizes(one["pod_cidrs"]), _sizes(_cidrs(nodes, one["name"]))) for one in machines]
+        sizes = [(_sizes(machine["pod_cidrs"]), _sizes(_cidrs(nodes, machine["name"]))) for machine in machines]
         if all(own and then and not {*own} <= {*then} for own, then in sizes):
             yield f"the snapshot has pod CIDRs of /{sizes[0][1][0]}, but the nodes have /{sizes[0][0][0]}"
 
 
 def _agreed(machines: Sequence[Mapping[str, Any]], name: str) -> str:
-    found = {one[name] for one in machines if one[name]}
+    found = {machine[name] for machine in machines if machine[name]}
     return found.pop() if len(found) == 1 else ""
 
 
@@ -130,23 +130,23 @@ def _cidrs(nodes: Mapping[str, stored.Node], name: str) -> list[str]:
 
 
 def _sizes(cidrs: Sequence[str]) -> list[int]:
-    return sorted(int(size) for one in cidrs if (size := one.partition("/")[2]).isdigit())
+    return sorted(int(size) for cidr in cidrs if (size := cidr.partition("/")[2]).isdigit())
 
 
 def _pools(values: Values, machines: Sequence[Installed]) -> Iterator[str]:
     old, subnet = _stored_subnet(values), _agreed(machines, "pod_subnet")
-    if _agreed(machines, "plugin") == CALICO and any(_is_outside(one, old) for one in subnet.split(",")):
+    if _agreed(machines, "plugin") == CALICO and any(_is_outside(cidr, old) for cidr in subnet.split(",")):
         yield f"WARNING: Calico's IP pools come from the snapshot. Add those for {subnet} outside {old} again."
 
 
 def _sockets(values: Values, machines: Sequence[Installed]) -> Iterator[str]:
     """kubeadm reads the annotation up to 1.33. Only the present Nodes tell which workers have changed too."""
     nodes = stored.node_objects(values)
-    for one in (one for one in machines if one["name"] in nodes):
-        old = nodes[one["name"]].annotations.get(SOCKET_ANNOTATION, "")
-        if old and one["socket"] and old.rpartition("/")[2] != one["socket"].rpartition("/")[2]:
+    for machine in (candidate for candidate in machines if candidate["name"] in nodes):
+        old = nodes[machine["name"]].annotations.get(SOCKET_ANNOTATION, "")
+        if old and machine["socket"] and old.rpartition("/")[2] != machine["socket"].rpartition("/")[2]:
             yield (
                 f"WARNING: the snapshot's Nodes name the old container runtime. Before the next upgrade, run for each "
-                f"migrated one: kubectl annotate --overwrite node NAME {SOCKET_ANNOTATION}=unix://{one['socket']}"
+                f"migrated one: kubectl annotate --overwrite node NAME {SOCKET_ANNOTATION}=unix://{machine['socket']}"
             )
             return

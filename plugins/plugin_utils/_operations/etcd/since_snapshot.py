@@ -74,13 +74,13 @@ def changes(host: Host, *, path: str, seen: PerHost, network: Result) -> dict[st
     path: the verified snapshot on the controller. network: see restored_network.compare.
     """
     known = [seen[name]["before"] for name in host.group("control_plane")]
-    before: Result = next((one for one in known if one["nodes"]), {"nodes": [], "settings": {}})
+    before: Result = next((snapshot for snapshot in known if snapshot["nodes"]), {"nodes": [], "settings": {}})
     values = read_values(path, decrypted.restore_key(host, path))
     installed = [seen[name]["installed"] for name in host.group("control_plane") if "installed" in seen[name]]
     migrated = since_migration.check(values, installed, before.get("node_networks", {}), commands.of_run())
     found = list(differences(values, Machines(**machines(host, seen=seen)), before))
     lines = (
-        ["Changed since the snapshot, and kept by this restore:", *(f"  {one}" for one in found), NOT_KEPT]
+        ["Changed since the snapshot, and kept by this restore:", *(f"  {line}" for line in found), NOT_KEPT]
         if found
         else []
     )

@@ -31,7 +31,7 @@ def refuse_separate(answers: PerHost) -> None:
 
 def refuse_outsiders(inventory: Sequence[Result], members: Sequence[str], disks: PerHost) -> None:
     """Stopped hosts that are no longer members must not be started with their old data."""
-    outside = [one["host"] for one in inventory if one["name"] not in members]
+    outside = [member["host"] for member in inventory if member["name"] not in members]
     if stale := [name for name in outside if (disks[name].get("data") or {}).get("has_data")]:
         raise Refusal(
             "etcd has a quorum, and starting the other hosts could create a second cluster",

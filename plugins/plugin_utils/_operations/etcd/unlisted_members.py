@@ -43,7 +43,10 @@ def question(host: Host, *, path: str) -> dict[str, Any]:
             former = endpoints(read_values(path, decrypted.restore_key(host, path)))
     unlisted = [url for url in unique(former) if url not in options["endpoints"]]
     shared = [urls for urls in (options["endpoints"], unlisted) if urls]
-    return {**options, "endpoint_lists": {one["host"]: [[one["client_url"]], *shared] for one in members(host)}}
+    return {
+        **options,
+        "endpoint_lists": {member["host"]: [[member["client_url"]], *shared] for member in members(host)},
+    }
 
 
 def refuse(host: Host, *, asked: PerHost) -> None:

@@ -53,7 +53,7 @@ def _of_file(kubectl: Kubectl, file: str) -> list[Seen]:
 
 
 def _named(config: Entry, kind: str) -> dict[str, Entry]:
-    return {one["name"]: one[kind] or {} for one in config.get(f"{kind}s") or ()}
+    return {entry["name"]: entry[kind] or {} for entry in config.get(f"{kind}s") or ()}
 
 
 def _login(kubectl: Kubectl, context: Context, user: Entry) -> Login:

@@ -72,7 +72,7 @@ def _matching(pattern: str) -> list[str]:
     path = Path(pattern).expanduser().absolute()
     # Path.glob takes no absolute pattern.
     found = [path] if path.is_file() else map(Path, glob.glob(str(path)))  # noqa: PTH207
-    return sorted(str(one) for one in found if one.is_file())
+    return sorted(str(file) for file in found if file.is_file())
 
 
 def _files(variable: str, patterns: Sequence[str]) -> list[str]:
@@ -89,7 +89,9 @@ def _default_results(directory: str) -> list[str]:
 def _results(files: Sequence[str]) -> tuple[list[Saved], list[Seen]]:
     """The results, and a row for each file that is none."""
     found = [_result(file) for file in files]
-    return [one for one in found if isinstance(one, Saved)], [one for one in found if isinstance(one, Seen)]
+    return [result for result in found if isinstance(result, Saved)], [
+        result for result in found if isinstance(result, Seen)
+    ]
 
 
 def _result(file: str) -> Saved | Seen:
@@ -135,7 +137,7 @@ def end_of_life(given: Mapping[str, Any]) -> dict[tuple[str, Minor], date]:
 
 
 def _dates(given: Mapping[str, Any]) -> Iterator[tuple[tuple[str, Minor], date]]:
-    known = {one.name.lower(): one.name for one in distributions.ALL}
+    known = {distribution.name.lower(): distribution.name for distribution in distributions.ALL}
     for name, dates in given.items():
         if str(name).lower() not in known:
             raise ValueError(f"{name!r} is not one of {', '.join(known.values())}")

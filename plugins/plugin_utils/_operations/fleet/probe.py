@@ -204,22 +204,25 @@ def _deprecated_apis(api: Api) -> list[dict[str, str]]:
         decoded(answer, "GET", "/metrics")
     if b"\napiserver_request_total{" not in answer.body:
         raise KubeopsError("/metrics does not return the metrics of an API server")
-    found = {tuple(one.items()) for one in deprecated(answer.text)}
-    return [dict(one) for one in sorted(found)]
+    found = {tuple(labels.items()) for labels in deprecated(answer.text)}
+    return [dict(labels) for labels in sorted(found)]
 
 
 def _apis(api: Api) -> Item:
     services = api.items(extensions.API_SERVICES)
-    return {"names": [one["metadata"]["name"] for one in services], "aggregated": extensions.aggregated(services)}
+    return {
+        "names": [service["metadata"]["name"] for service in services],
+        "aggregated": extensions.aggregated(services),
+    }
 
 
 def _budgets(api: Api) -> predict.Seen:
     """Pods are read only where a budget allows no eviction, or budgets could overlap."""
     budgets = tuple(drain.budget(item) for item in api.each(BUDGETS))
-    numbers = Counter(one.namespace for one in budgets)
-    namespaces = {one.namespace for one in budgets if one.allowed < 1 or numbers[one.namespace] > 1}
+    numbers = Counter(budget.namespace for budget in budgets)
+    namespaces = {budget.namespace for budget in budgets if budget.allowed < 1 or numbers[budget.namespace] > 1}
     pods = (drain.pod(item) for name in sorted(namespaces) for item in api.each(f"/api/v1/namespaces/{name}/pods"))
-    return predict.Seen((), tuple(pod for pod in pods if any(one.covers(pod) for one in budgets)), budgets)
+    return predict.Seen((), tuple(pod for pod in pods if any(budget.covers(pod) for budget in budgets)), budgets)
 
 
 PARTS: Mapping[str, Callable[[Api], Any]] = {

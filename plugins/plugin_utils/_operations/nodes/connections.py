@@ -20,7 +20,7 @@ def keepalive(host: Host) -> dict[str, Any]:
     groups, needs = host["groups"], host.get("playbook_needs")
     contacts = host.get("playbook_contacts") or ([*needs, *GROUPS] if needs else [])
     spare = host.get("drill_restore_host") or (host.get("playbook_drill") and host.get("node"))
-    members = {*named(spare), *(one for name in contacts for one in groups.get(name) or ())}
+    members = {*named(spare), *(member for name in contacts for member in groups.get(name) or ())}
     in_run = [name for name in host["ansible_play_hosts_all"] if name in members]
     delegates = (*DELEGATES, "workers") if local_balancers.in_use(host) else DELEGATES
     hosts = unique(in_run, *(groups.get(name) or () for name in delegates)) if contacts else []

@@ -74,12 +74,12 @@ def reachable(host: Host, *, seen: PerHost) -> Reachable:
 
 def certificates(checked: Result, *, authorities: bool = False) -> list[Result]:
     """The CAs in a result of cert_check, or the certificates that this collection renews."""
-    found = [one for one in checked.get("certificates", ()) if one["certificate"]]
+    found = [row for row in checked.get("certificates", ()) if row["certificate"]]
     if authorities:
-        return [one for one in found if one["certificate"]["is_ca"]]
+        return [row for row in found if row["certificate"]["is_ca"]]
     # cert_check takes the client certificate for any external etcd as the operator's.
-    ours = [one for one in found if one["managed_by"] != OPERATOR or one["path"] == ETCD_CLIENT["cert_file"][0]]
-    return [one for one in ours if not one["certificate"]["is_ca"]]
+    ours = [row for row in found if row["managed_by"] != OPERATOR or row["path"] == ETCD_CLIENT["cert_file"][0]]
+    return [row for row in ours if not row["certificate"]["is_ca"]]
 
 
 def changes(stage: str, rows: Iterable[tuple[Sequence[str], str, str]]) -> list[dict[str, Any]]:
@@ -98,7 +98,7 @@ def refuse_stopped(nodes: ControlPlanes, host: Host, options: Result) -> Result:
     An unfinished migration is refused too, or its record is returned as `migration`.
     """
     held, restoring, declared = [], [], BY_NAME.get(options.get("playbook", ""))
-    for name in sorted(host.group(GROUP), key=lambda one: one not in host["ansible_play_hosts"]):
+    for name in sorted(host.group(GROUP), key=lambda member: member not in host["ansible_play_hosts"]):
         try:
             state, __, record = nodes.shell(name, shlex.join(["sh", "-c", PROBE])).partition(MIGRATING)
         except KubeopsError as error:  # the playbook reports the host, if it needs it

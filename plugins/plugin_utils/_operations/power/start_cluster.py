@@ -54,7 +54,7 @@ def plan(host: Host, *, seen: PerHost, checked: PerHost) -> dict[str, Any]:
         name
         for name in present
         if seen[name].get("renewing")
-        or any(one["seconds_left"] < RENEW_SECONDS for one in machines.certificates(checked[name]))
+        or any(row["seconds_left"] < RENEW_SECONDS for row in machines.certificates(checked[name]))
     ]
     rows = [
         (stopped, "start the node's services and pods", "they are stopped"),

@@ -57,8 +57,8 @@ def start_by(checked: Sequence[Result]) -> str:
     """When the next certificate and the next CA expire (pure)."""
 
     def first(*, authorities: bool) -> str:
-        found = (one for result in checked for one in machines.certificates(result, authorities=authorities))
-        dates = [str(one["certificate"]["not_after"]) for one in found if one["seconds_left"] > 0]
+        found = (row for result in checked for row in machines.certificates(result, authorities=authorities))
+        dates = [str(row["certificate"]["not_after"]) for row in found if row["seconds_left"] > 0]
         return f"{min(dates)[:16].replace('T', ' ')} UTC" if dates else ""
 
     leaf, authority = first(authorities=False), first(authorities=True)
@@ -106,7 +106,7 @@ def _backup_hosts(host: Host, present: Sequence[str]) -> list[str]:
 
 
 def _warnings(cluster: Result, seen: Sequence[Result]) -> Iterator[str]:
-    if others := sorted({*cluster["nodes"]} - {one["node_name"] for one in seen}):
+    if others := sorted({*cluster["nodes"]} - {node["node_name"] for node in seen}):
         yield f"These nodes are not stopped, so shut them down yourself: {some(others)}."
-    if jobs := [name for one in seen for name in one["jobs"]]:
+    if jobs := [name for node in seen for name in node["jobs"]]:
         yield f"These pods are interrupted, and their restart policy is not Always: {some(jobs)}."

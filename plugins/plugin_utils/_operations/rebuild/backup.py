@@ -108,7 +108,7 @@ def archived(path: str) -> Files:
     """The shared keys in a tar archive, next to its sa.key. Other files are those of one old node."""
     try:
         with tarfile.open(path) as archive:
-            members = {posixpath.normpath(one.name): one for one in archive if one.isfile()}
+            members = {posixpath.normpath(entry.name): entry for entry in archive if entry.isfile()}
             root = min((posixpath.dirname(name) for name in members if Path(name).name == "sa.key"), default="")
             found: Files = {}
             for target in (*needs.SHARED, *needs.STACKED_CA):

@@ -60,7 +60,7 @@ def later(host: Host, *, backup: Backup) -> Later:
 def _traits(manifest: Mapping[str, Any] | None) -> backup_traits.Traits:
     """An earlier version of the backup program records only the cluster CA and the encryption keys."""
     part = (manifest or {}).get(sealed.FIELD) or {}
-    cas = [backup_traits.key_id(bytes.fromhex(one)) for one in part.get("kubernetes_cas", ())]
+    cas = [backup_traits.key_id(bytes.fromhex(fingerprint)) for fingerprint in part.get("kubernetes_cas", ())]
     known = {"ca": cas, backup_traits.ENCRYPTION: part.get("encryption_keys", [])[:1]} if cas else {}
     return {**known, **part.get("traits", {})}
 
@@ -123,18 +123,20 @@ def retired(backup: Backup, newest: Later, seen: Mapping[str, Mapping[str, Any]]
 def backup_due(host: Host, *, described: PerHost) -> dict[str, Any]:
     """Whether the newest backup on the nodes is outdated. An unfinished rotation gets its backup when it ends."""
     seen = [found for name in host["ansible_play_hosts"] if (found := described[name].get("described"))]
-    manifests = sorted((one["newest"] for one in seen if one["newest"]), key=lambda one: one.get("taken_at", ""))
-    changed = backup_traits.changed(_traits(manifests[-1]) if manifests else {}, (one["traits"] for one in seen))
+    manifests = sorted(
+        (node["newest"] for node in seen if node["newest"]), key=lambda manifest: manifest.get("taken_at", "")
+    )
+    changed = backup_traits.changed(_traits(manifests[-1]) if manifests else {}, (node["traits"] for node in seen))
     taken_at = manifests[-1].get("taken_at", "") if manifests else ""
     verifies = boolean(host.get("etcd_backup_prove", True))
     reasons = {
         f"lacks the current {', '.join(changed)}": changed,
-        "is from before the end of a migration": any(one["migrated_at"] > taken_at for one in seen),
+        "is from before the end of a migration": any(node["migrated_at"] > taken_at for node in seen),
         "was not verified": verifies and manifests and not manifests[-1].get("proof"),
-        "did not finish": any(one["pending"] for one in seen),
+        "did not finish": any(node["pending"] for node in seen),
     }
     reason = next((text for text, applies in reasons.items() if applies), "")
-    due = bool(reason) and not any(one["rotating"] for one in seen)
+    due = bool(reason) and not any(node["rotating"] for node in seen)
     if seen:
         etcd_fetch.remove_old_downloads(host, str(host.get("etcd_backup_cluster_name")))
     if manifests:

@@ -227,10 +227,10 @@ def _refuse_other_rebuild(seen: Seen, used: Iterable[str]) -> None:
 
 
 def _refuse_living(seen: Seen, begun: list[str], ours: list[str]) -> None:
-    used = unique(begun, [name for name, one in seen.items() if one["control_plane"]])
+    used = unique(begun, [name for name, machine in seen.items() if machine["control_plane"]])
     evidence = [f"{name} is not empty: it has Kubernetes or etcd data" for name in used if name not in ours]
-    evidence += [f"{peer} responds" for one in seen.values() for peer in one["responding"]]
-    if not begun and any(one["endpoint_responds"] for one in seen.values()):
+    evidence += [f"{peer} responds" for machine in seen.values() for peer in machine["responding"]]
+    if not begun and any(machine["endpoint_responds"] for machine in seen.values()):
         evidence.append("an API server responds at the endpoint")
     _refuse(
         "old_control_plane",

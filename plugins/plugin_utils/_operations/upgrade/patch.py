@@ -84,7 +84,7 @@ def runtimes(host: Host, seen: Result) -> set[str]:
     """Versions of the runtime that is installed, and of the one that runs: a killed run may have left another."""
     node = host["ansible_facts"]["kubeops_upgrade"]
     nodes = (seen.get("cluster") or {}).get("nodes") or ()
-    running = [one["runtime_version"] for one in nodes if one["name"] == node["name"]]
+    running = [other["runtime_version"] for other in nodes if other["name"] == node["name"]]
     found = (NUMBERS.search(str(version)) for version in ((node["runtime"] or {}).get("version"), *running))
     return {numbers[0] for numbers in found if numbers}
 

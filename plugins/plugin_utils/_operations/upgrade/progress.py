@@ -32,8 +32,8 @@ def text(plan: PlanResult, batch: Sequence[str], *, static_pods: bool, worked: f
     turns = len(servers) + len(batches)
     # The plan's estimate holds until a batch of workers has shown the real pace.
     finished = turn - (turns - len(order["batches"]))
-    each = worked / finished if finished > 0 else plan["disruption"]["seconds"] / (turns * (1 + len(further)))
-    left = each * (turns - turn + turns * len(further))
+    per_turn = worked / finished if finished > 0 else plan["disruption"]["seconds"] / (turns * (1 + len(further)))
+    left = per_turn * (turns - turn + turns * len(further))
     version = f" to {step['to']}" if further else ""
     return f"{place}{version}, {duration.estimate(round(left))} left"
 

@@ -63,8 +63,8 @@ def result(host: Host, *, plan: Chosen, copies: PerHost) -> dict[str, Any]:
     """Return the lines to print, and whether the upgrade would work; raises KubeopsError if it would not."""
     chosen_host = plan["host"]
     found = copies[chosen_host]
-    findings = [Finding(**{**one, "hosts": (chosen_host,)}) for one in found["findings"]]
-    works = not any(one.level == ERROR for one in findings)
+    findings = [Finding(**{**finding, "hosts": (chosen_host,)}) for finding in found["findings"]]
+    works = not any(finding.level == ERROR for finding in findings)
     tried = f"Kubernetes {found['version']} with etcd {found['etcd_version']} on a copy of the data, on {chosen_host}"
     if not works and host.yes(f"{ROLE}_fail"):
         raise KubeopsError(f"The upgrade would fail: {tried}\n{table(findings)}\n")

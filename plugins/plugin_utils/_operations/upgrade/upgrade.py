@@ -371,9 +371,9 @@ def last_failure(host: Host, *, task: str = "a task failed, see above") -> Failu
 def _cause(host: Host, task: str) -> str:
     """For a loop, Ansible reports only that items failed; for a failure on another host, nothing."""
     result = host.get("ansible_failed_result") or {}
-    items = [one for one in result.get("results") or () if isinstance(one, Mapping) and one.get("failed")]
+    items = [item for item in result.get("results") or () if isinstance(item, Mapping) and item.get("failed")]
     if items:
-        named = [(one.get(one.get("ansible_loop_var", "item"), ""), one.get("msg", "it failed")) for one in items]
+        named = [(item.get(item.get("ansible_loop_var", "item"), ""), item.get("msg", "it failed")) for item in items]
         return " ".join(f"{name}: {message}" for name, message in named)
     return str(result.get("msg", task))
 

@@ -85,12 +85,16 @@ def rollback(host: Host, *, versions: PerHost) -> Rollback:
 
 def plan_rollback(seen: Observed, wanted: str) -> Rollback:
     """wanted: the inventory's version. Raises Refusal if the upgrade is committed, even partly (pure)."""
-    parts = [(name, part, one) for name, node in seen.items() for part, one in node["components"].items()]
-    trials = [(name, part, one) for name, part, one in parts if one["previous"]]
+    parts = [(name, part, component) for name, node in seen.items() for part, component in node["components"].items()]
+    trials = [(name, part, component) for name, part, component in parts if component["previous"]]
     if not trials:
-        return _nothing_to_roll_back(sorted({one["version"] for __, __, one in parts}, key=KubeVersion.parse), wanted)
+        return _nothing_to_roll_back(
+            sorted({component["version"] for __, __, component in parts}, key=KubeVersion.parse), wanted
+        )
     tried, previous = (str(trials[0][2][key]) for key in ("version", "previous"))
-    committed = sorted({name for name, __, one in parts if (one["previous"] or one["version"]) != previous})
+    committed = sorted(
+        {name for name, __, component in parts if (component["previous"] or component["version"]) != previous}
+    )
     if committed:
         raise Refusal(
             f"The trial of {tried} cannot be rolled back, because its commit has begun",

@@ -100,8 +100,8 @@ class Simulation:
                 continue
             why = why or f"free capacity: no other node could run pod {pod['key']}"
             if all_or_none:
-                for one, there in moved:
-                    self._move(one, there, node)
+                for moved_node, there in moved:
+                    self._move(moved_node, there, node)
                 break
         return why
 

@@ -45,8 +45,8 @@ def targets(host: Host, options: Mapping[str, Any]) -> dict[str, list[Entry]]:
 
 def script_options(wanted: Mapping[str, Sequence[Entry]], timeout: float) -> dict[str, Any]:
     """Options of win_powershell."""
-    sockets = [{"Address": one["address"], "Port": one["port"]} for one in (*wanted["peers"], *wanted["sources"])]
-    names = [one["name"] for one in wanted["names"]]
+    sockets = [{"Address": peer["address"], "Port": peer["port"]} for peer in (*wanted["peers"], *wanted["sources"])]
+    names = [entry["name"] for entry in wanted["names"]]
     seconds = max(math.ceil(timeout), MINIMUM_SECONDS)
     return script("reachability", {"Targets": sockets, "Names": names, "Seconds": seconds})
 

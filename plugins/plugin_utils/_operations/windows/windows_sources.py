@@ -47,15 +47,19 @@ def _published(host: Host, version: str, runtime: bool) -> Sources:
         for name in state.BINARIES
     ]
     others = network.programs() if host.setting("kubeops_cni") == "flannel" else ()
-    singles = [Binary(one.name, one.path, one.url, "", one.sha256) for one in others if not one.member]
-    archives = [_plugins(one) for one in others if one.member][-1:]  # all plugins are in one archive
+    singles = [
+        Binary(program.name, program.path, program.url, "", program.sha256) for program in others if not program.member
+    ]
+    archives = [_plugins(program) for program in others if program.member][-1:]  # all plugins are in one archive
     archives += [_containerd(host)] if runtime else []
     return (*singles, *own), tuple(archives)
 
 
-def _plugins(one: network.Program) -> Archive:
-    path = f"{layout.BIN_DIR}\\{one.url.rpartition('/')[2]}"
-    return Archive("CNI plugins", path, one.url, "", one.sha256, directory=layout.parent(one.path), last=one.member)
+def _plugins(program: network.Program) -> Archive:
+    path = f"{layout.BIN_DIR}\\{program.url.rpartition('/')[2]}"
+    return Archive(
+        "CNI plugins", path, program.url, "", program.sha256, directory=layout.parent(program.path), last=program.member
+    )
 
 
 def _containerd(host: Host) -> Archive:
@@ -81,7 +85,7 @@ def _bundled(host: Host, version: str, runtime: bool) -> Sources:
 
 
 def _bundled_binary(host: Host, file: BundleFile) -> Binary:
-    paths = {one.name: one.path for one in network.programs()}
+    paths = {program.name: program.path for program in network.programs()}
     return Binary(file.name, paths.get(file.name, f"{layout.BIN_DIR}\\{file.name}.exe"), **_in_bundle(host, file))
 
 

@@ -60,7 +60,7 @@ def download(host: Host, *, name: str, digests: Sequence[Result]) -> dict[str, A
     binary = _binary(host, name)
     if binary.file:
         return None
-    answers = {one["item"]: one.get("content", "") for one in digests}
+    answers = {result["item"]: result.get("content", "") for result in digests}
     checksum = binary.sha256 or (verified_checksum(host, binary.url) if binary.name in BINARIES else "")
     return {
         "url": binary.url,
@@ -106,7 +106,7 @@ def file(host: Host, *, path: str) -> dict[str, Any]:
 
 
 def _service(host: Host, name: str) -> Service:
-    return next(one for one in plan.services(worker(host)) if one.name == name)
+    return next(candidate for candidate in plan.services(worker(host)) if candidate.name == name)
 
 
 def service(host: Host, *, name: str) -> dict[str, Any]:

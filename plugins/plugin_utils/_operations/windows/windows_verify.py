@@ -84,7 +84,7 @@ def make_report(host: Host, *, gathered: PerHost, tested: Result) -> dict[str, A
         raise Refusal("There are no managed Windows workers to verify", fix=fix, rule="windows.none")
     servers = {node: host.node_of(name).get("windows") for node, name in hosts.items()}
     errors = {node: str(gathered[name].get("msg") or "") for node, name in hosts.items()}
-    checks = [one for node in hosts for one in report.of_server(node, servers[node], errors[node])]
+    checks = [check for node in hosts for check in report.of_server(node, servers[node], errors[node])]
     checks += _cluster_checks(tested, list(hosts))
     text = report.text(_heading(host), servers, checks)
     failed = list(dict.fromkeys(check["node"] for check in checks if check["fix"]))

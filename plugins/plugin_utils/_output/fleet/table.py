@@ -53,7 +53,7 @@ def _cells(row: Row, names: Sequence[str]) -> list[str]:
 
 
 def _details(row: Row) -> Iterator[str]:
-    findings = [finding.Finding(**one) for check in row["checks"].values() for one in check["findings"]]
+    findings = [finding.Finding(**entry) for check in row["checks"].values() for entry in check["findings"]]
     unread = unknowns(row)
     if findings or unread:
         yield from ("", f"{' '.join(row['name'].split())}:")

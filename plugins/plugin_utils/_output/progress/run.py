@@ -171,11 +171,11 @@ def _together(entries: Mapping[Entry, Mapping[str, float]]) -> dict[Entry, dict[
     return found
 
 
-def _shared(one: str, other: str) -> str:
+def _shared(first: str, other: str) -> str:
     """The common leading steps; empty if there are none."""
-    if one == other:
-        return one
-    pairs = takewhile(lambda pair: pair[0] == pair[1], zip(one.split(", "), other.split(", ")))
+    if first == other:
+        return first
+    pairs = takewhile(lambda pair: pair[0] == pair[1], zip(first.split(", "), other.split(", ")))
     steps = [step for step, __ in pairs]
     return ", ".join([*steps, "..."]) if steps else ""
 

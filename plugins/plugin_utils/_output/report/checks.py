@@ -56,9 +56,13 @@ class Checks:
 
 def topic(document: Part, now: datetime, others: Collection[str] = (), has_support: bool = False) -> Topic:
     """others: checks that newer parts of the report cover. has_support: another part shows the end of life."""
-    rows = tuple(Check(one["title"], one["status"], one["summary"], tuple(findings(one))) for one in document["checks"])
-    own = [one for one in document["checks"] if one["name"] not in others]
-    found = tuple(concern for one in own for concern in findings(_without_end_of_life(one) if has_support else one))
+    rows = tuple(
+        Check(check["title"], check["status"], check["summary"], tuple(findings(check))) for check in document["checks"]
+    )
+    own = [check for check in document["checks"] if check["name"] not in others]
+    found = tuple(
+        concern for check in own for concern in findings(_without_end_of_life(check) if has_support else check)
+    )
     recorded = document.get("runs") or {}
     records = filter(None, (run_record.parse(json.dumps(found)) for found in recorded.get("last", ())[:RUNS_SHOWN]))
     last = tuple((record, runs.cells(record)) for record in records)
@@ -70,7 +74,7 @@ def topic(document: Part, now: datetime, others: Collection[str] = (), has_suppo
 
 
 def _without_end_of_life(check: Part) -> Part:
-    return {**check, "findings": [one for one in check["findings"] if one["rule"] not in END_OF_LIFE]}
+    return {**check, "findings": [finding for finding in check["findings"] if finding["rule"] not in END_OF_LIFE]}
 
 
 def of_check(check: Part) -> Topic:
@@ -82,8 +86,8 @@ def of_check(check: Part) -> Topic:
 def findings(check: Part) -> Iterator[Concern]:
     """The check's findings, merged across hosts, or the reason why it could not run."""
     alike: dict[tuple[str, str, str], list[Part]] = {}
-    for one in check["findings"]:
-        alike.setdefault((one["rule"], one["level"], one["fix"]), []).append(one)
+    for finding in check["findings"]:
+        alike.setdefault((finding["rule"], finding["level"], finding["fix"]), []).append(finding)
     for (__, level, fix), same in alike.items():
         yield Concern(level, sentence(same), fix, "check")
     if check["status"] == UNKNOWN:
@@ -93,8 +97,8 @@ def findings(check: Part) -> Iterator[Concern]:
 def sentence(same: Sequence[Part]) -> str:
     """Numbers may differ between hosts, so show those of the first host."""
     text, hosts = same[0]["message"], [host for host in same[0]["hosts"] if host != CLUSTER]
-    others = [host for one in same[1:] for host in one["hosts"]]
-    if all(one["message"] == text for one in same):
+    others = [host for finding in same[1:] for host in finding["hosts"]]
+    if all(finding["message"] == text for finding in same):
         hosts, others = [*hosts, *others], []
     also = f" (also {some(others)})" if others else ""
     return f"{some(hosts)}: {text}{also}" if hosts else text[:1].upper() + text[1:]

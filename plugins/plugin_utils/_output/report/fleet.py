@@ -56,21 +56,23 @@ def headline(rows: Sequence[Part]) -> str:
 def concerns(row: Part) -> list[Concern]:
     """The findings of a cluster, errors first."""
     found = [
-        Concern(one["level"], checks.sentence([one]), one["fix"])
+        Concern(finding["level"], checks.sentence([finding]), finding["fix"])
         for check in row["checks"].values()
-        for one in check["findings"]
+        for finding in check["findings"]
     ]
-    return sorted(found, key=lambda one: one.level != ERROR)
+    return sorted(found, key=lambda concern: concern.level != ERROR)
 
 
 def _ends(rows: Sequence[Part], now: datetime) -> Iterator[certificates.End]:
     """Clusters in which the same thing expires on the same day share a line."""
     days: dict[tuple[str, str, str], list[tuple[str, str]]] = {}
     for row in rows:
-        for one in row["expiries"]:
+        for expiry in row["expiries"]:
             # The other results of check_cluster have one status, which says nothing about this date.
-            status = OK if one["check"] == "saved" and one["days"] >= 0 else row["checks"][one["check"]]["status"]
-            days.setdefault((one["at"][:10], one["what"], status), []).append((one["at"], row["name"]))
+            status = (
+                OK if expiry["check"] == "saved" and expiry["days"] >= 0 else row["checks"][expiry["check"]]["status"]
+            )
+            days.setdefault((expiry["at"][:10], expiry["what"], status), []).append((expiry["at"], row["name"]))
     for (__, what, level), group in sorted(days.items(), key=lambda entry: min(entry[1])):
         at = moment(min(group)[0])
         left = (at - now).total_seconds()

@@ -70,7 +70,9 @@ def _road(found: Gathered, event: TaskResult) -> None:
     if found.road or not planned.get("road", {}).get("target"):
         return
     hops = planned["road"]["hops"]
-    findings = [one for verdict in planned["verdicts"] if verdict["status"] != "skipped" for one in verdict["findings"]]
+    findings = [
+        finding for verdict in planned["verdicts"] if verdict["status"] != "skipped" for finding in verdict["findings"]
+    ]
     found.road = {
         "from": hops[0]["from"] if hops else "",
         "target": planned["road"]["target"],

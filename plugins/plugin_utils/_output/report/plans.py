@@ -76,9 +76,12 @@ def plan(part: Part, now: datetime) -> Topic:
     name = f"Upgrade to {road['target']}"
     found = [
         Concern(
-            WARNING, f"{name}{' is refused' if one['level'] == ERROR else ''}: {one['message']}", one["fix"], "plan"
+            WARNING,
+            f"{name}{' is refused' if finding['level'] == ERROR else ''}: {finding['message']}",
+            finding["fix"],
+            "plan",
         )
-        for one in road["findings"]
+        for finding in road["findings"]
     ]
     return Topic(WARNING if found else OK, f"{road['from']} to {road['target']}", text, tuple(found), detail)
 
@@ -94,9 +97,11 @@ def upgrade(part: Part, now: datetime) -> Topic:
         ("longest outage", f"{api['longest_outage']:.1f} s"),
         ("slowest response", f"{api['slowest']:.1f} s"),
         ("duration", words.span(took.total_seconds())),
-        *((f"succeeded at {name}", _succeeded(one)) for name, one in others.items() if one),
+        *((f"succeeded at {name}", _succeeded(target)) for name, target in others.items() if target),
     )
-    failed = tuple(f"{one['at']}: {one['request']}: {one['reason']}" for one in api.get("failures") or ())
+    failed = tuple(
+        f"{failure['at']}: {failure['request']}: {failure['reason']}" for failure in api.get("failures") or ()
+    )
     title = f"{what}, {part['playbook']}{', which failed' if part['failed'] else ''}"
     text = f"of API requests that succeeded in {part['playbook']}"
     return Topic(OK, figure, text, detail=Upgrade(title, seen, failed, api["blind"]))

@@ -141,10 +141,10 @@ def _failures(before: Mapping[str, Any], found: Gathered, run: Run) -> Plain:
     succeeded = reported or all(failure.rule == "drift" for failure in run.failures)
     settled = {run.command, f"{run.playbook} --check"} if not run.check else {run.command}
     left = {
-        command: one
-        for command, one in before.items()
-        if run.ended - moment(one["at"]) < FORGOTTEN
-        and not (succeeded and command in settled and _hosts(one) <= set(run.hosts))
+        command: remedy
+        for command, remedy in before.items()
+        if run.ended - moment(remedy["at"]) < FORGOTTEN
+        and not (succeeded and command in settled and _hosts(remedy) <= set(run.hosts))
     }
     if not succeeded:
         rows = [{**vars(failure), "hosts": list(failure.hosts)} for failure in run.failures]

@@ -58,7 +58,10 @@ def sections(parts: Mapping[str, Part], now: datetime) -> list[Section]:
 
 def concerns(parts: Mapping[str, Part], shown: Sequence[Section]) -> list[Concern]:
     """What needs attention, the worst first."""
-    found = [*failures(parts.get("failures") or {}), *(one for section in shown for one in section.topic.concerns)]
+    found = [
+        *failures(parts.get("failures") or {}),
+        *(concern for section in shown for concern in section.topic.concerns),
+    ]
     return sorted(dict.fromkeys(found), key=lambda concern: LEVELS.index(concern.level))
 
 
@@ -85,7 +88,7 @@ def _guarded(name: str, subject: Subject, parts: Mapping[str, Part], now: dateti
 def _section(name: str, subject: Subject, parts: Mapping[str, Part], now: datetime) -> Section:
     """Use the subject's own part, or check_cluster's result if that is newer and differs."""
     part, document = parts.get(name), parts.get("check") or {}
-    check = next((one for one in document.get("checks", ()) if one["name"] == name), None)
+    check = next((candidate for candidate in document.get("checks", ()) if candidate["name"] == name), None)
     newer = check if check and not (part and part["at"] >= document["at"]) else None
     if newer and not (part and subject.look(part, now).level == newer["status"]):
         return Section(name, subject.title, "check_cluster", _minute(document), checks.of_check(newer))
