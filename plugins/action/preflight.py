@@ -372,11 +372,8 @@ def ignored_variables(
     given = rules_names.Given(ours, frozenset(extra), names, referenced, alone, typed, limited)
     split = rules_inputs.split_values(extra_vars.typed_words(), referenced)
     switches = [] if check_mode else [*rules_inputs.dry_run_switches(given, extra)]
-    others = (
-        finding
-        for finding in rules_names.check(given)
-        if finding.variable not in {switch.variable for switch in switches}
-    )
+    reported = {switch.variable for switch in switches}
+    others = (finding for finding in rules_names.check(given) if finding.variable not in reported)
     nulls = (
         finding
         for name in null

@@ -73,13 +73,11 @@ def missing(
 
     workloads: if False, an add-on without its Deployment or DaemonSet was removed on purpose, and lacks nothing.
     """
-    live = {addon_object: api.get(addon_object.path) for addon_object in objects if addon_object.addon in addons}
+    live = {part: api.get(part.path) for part in objects if part.addon in addons}
     ours = {
-        addon_object.addon
-        for addon_object, item in live.items()
-        if addon_object.group == APPS and (by_kubeadm(item) if item else workloads)
+        part.addon for part, item in live.items() if part.group == APPS and (by_kubeadm(item) if item else workloads)
     }
-    return [addon_object for addon_object, item in live.items() if item is None and addon_object.addon in ours]
+    return [part for part, item in live.items() if item is None and part.addon in ours]
 
 
 def by_kubeadm(item: Mapping[str, Any]) -> bool:

@@ -122,16 +122,11 @@ def _connection(name: str, hostvars: Mapping[str, Any]) -> Connection | None:
         ) not in SSH_PLUGIN:
             return None
         # Passwords and keys are not needed, and may come from slow lookups.
-        names = [
-            variable
-            for variable in C.config.get_plugin_vars("connection", "ssh")
-            if "pass" not in variable and "key" not in variable
-        ]
+        known = C.config.get_plugin_vars("connection", "ssh")
+        names = [variable for variable in known if "pass" not in variable and "key" not in variable]
         variables = {variable: hostvars[variable] for variable in names if variable in hostvars}
-        options = {candidate: _option(candidate, variables) for candidate in OPTIONS}
-        found = Connection(
-            name, options, frozenset(candidate for candidate in OPTIONS if f"ansible_{candidate}" in variables)
-        )
+        options = {option: _option(option, variables) for option in OPTIONS}
+        found = Connection(name, options, frozenset(option for option in OPTIONS if f"ansible_{option}" in variables))
         unresolved = any("{{" in word for word in (*found.arguments, *options.values()))
     except (AnsibleError, ValueError):
         # An undefined variable or an unbalanced quote: a later task may define it, or else reports it.

@@ -41,8 +41,9 @@ def leases(api: ApiClient) -> list[dict[str, Any]]:
             found.append({"name": name, "holder": holder, "renewed": spec.get("renewTime"), "blocked": blocked})
     if found:
         time.sleep(RENEWAL_SECONDS)  # the leader's clock may differ from this node's
-    now = {lease["name"]: (uncached(api).get(paths[lease["name"]]) or {}).get("spec", {}) for lease in found}
-    return [lease for lease in found if now[lease["name"]].get("renewTime") == lease["renewed"]]
+    now = {lease["name"]: uncached(api).get(paths[lease["name"]]) or {} for lease in found}
+    renewed = {name: item.get("spec", {}).get("renewTime") for name, item in now.items()}
+    return [lease for lease in found if renewed[lease["name"]] == lease["renewed"]]
 
 
 def steady_leader(api: ApiClient) -> str:
@@ -90,12 +91,8 @@ def _workloads(api: ApiClient) -> Iterator[str]:
 
 def _pods(api: ApiClient) -> list[str]:
     pods = [pod for pod in sample.pods(api) if pod["spec"].get("schedulerName") == "default-scheduler"]
-    decisions = [
-        condition
-        for pod in pods
-        for condition in pod["status"].get("conditions", ())
-        if condition["type"] == "PodScheduled"
-    ]
+    conditions = (condition for pod in pods for condition in pod["status"].get("conditions", ()))
+    decisions = [condition for condition in conditions if condition["type"] == "PodScheduled"]
     if any(0 < age(decision.get("lastTransitionTime")) < IGNORED_SECONDS for decision in decisions):
         return []
     return [

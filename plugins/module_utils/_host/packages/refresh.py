@@ -67,10 +67,7 @@ class Refresh:
             keyring.apply(plan)
             required = [repository for repository in found if repository.name in needed or repository in standing_in]
             known = [repository for repository in found if not repository.foreign or repository in required]
-            failed = (
-                lists.read(self.runner, known, [repository.name for repository in required], plan.warnings)
-                if read
-                else ""
-            )
+            required_names = [repository.name for repository in required]
+            failed = lists.read(self.runner, known, required_names, plan.warnings) if read else ""
             result["warnings"] += [f"Package lists that could not be read: {failed}"] if failed else []
         return result

@@ -58,11 +58,8 @@ def _resources(api: ApiClient) -> dict[str, Resource]:
     found: dict[str, Resource] = {}
     for resource in stored.served(api):
         kind = kind_of(resource.version, resource.kind)
-        if (
-            resource.listed
-            and kind not in rules.TRANSIENT
-            and (kind not in found or (resource.version, resource.name) in storage)
-        ):
+        preferred = kind not in found or (resource.version, resource.name) in storage
+        if resource.listed and kind not in rules.TRANSIENT and preferred:
             found[kind] = resource
     return found
 

@@ -112,11 +112,8 @@ def obsolete(body: Body) -> str:
         return "it was being deleted when the snapshot was taken"
     if kind == VOLUME and body["spec"].get("claimRef") and not retained(body):
         return "its reclaim policy deleted its storage"
-    met = (
-        {condition["type"] for condition in status.get("conditions") or () if condition["status"] == "True"}
-        if kind == JOB
-        else set()
-    )
+    conditions = (status.get("conditions") or ()) if kind == JOB else ()
+    met = {condition["type"] for condition in conditions if condition["status"] == "True"}
     if met & {"Complete", "Failed"} or (kind == POD and status.get("phase") in ("Succeeded", "Failed")):
         return FINISHED
     return ""

@@ -93,16 +93,11 @@ def _stop_pod(runtime: cri.Client, longest: int, found: Running) -> list[str]:
     pod = found.pod
     grace = pod.grace if longest < 0 or found.sandbox.source == "file" else min(pod.grace, longest)
     stop_one = partial(_stop_container, runtime, pod, clock.monotonic() + grace)
+    main = [container for container in found.containers if container.name not in pod.sidecars]
     with ThreadPoolExecutor(len(found.containers)) as pool:
-        results = list(
-            pool.map(stop_one, [container for container in found.containers if container.name not in pod.sidecars])
-        )
-    results += [
-        stop_one(container)
-        for name in reversed(pod.sidecars)
-        for container in found.containers
-        if container.name == name
-    ]
+        results = list(pool.map(stop_one, main))
+    for sidecar in reversed(pod.sidecars):
+        results += [stop_one(container) for container in found.containers if container.name == sidecar]
     return [text for warnings in results for text in warnings]
 
 

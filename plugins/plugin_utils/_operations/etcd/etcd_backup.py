@@ -273,9 +273,9 @@ def taker(host: Host, *, asked: PerHost, installed: PerHost) -> str:
         raise KubeopsError(
             "No host can get the etcd member list", json.dumps(replies), "fix the error on at least one of these hosts"
         )
-    member, leader = asked[answering[0]]["member"]["name"], asked[answering[0]]["leader"]
-    able = {name: entry["name"] for name, entry in members(host, installed).items() if name in answering}
-    return choice.taker(member, leader, able)
+    first = asked[answering[0]]
+    able = {name: member["name"] for name, member in members(host, installed).items() if name in answering}
+    return choice.taker(first["member"]["name"], first["leader"], able)
 
 
 def outcome(_host: Host, *, taken: Result) -> dict[str, Any]:

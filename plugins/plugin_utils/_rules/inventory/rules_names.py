@@ -182,20 +182,10 @@ def _own_variables(given: Given) -> list[str]:
 def _without_prefix(name: str, given: Given) -> str:
     """The variable that has the same name after its prefix, or the plural: confirm for kubeops_confirm."""
     candidates = (*_own_variables(given), f"{PREFIX}{_ending(name)}")
-    found = (
-        candidate
-        for ending in (_ending(name), f"{_ending(name)}s")
-        for candidate in candidates
-        if _ending(candidate) == ending
-    )
-    return next(
-        (
-            candidate
-            for candidate in found
-            if candidate != name and candidate in inputs.known() and _is_read(candidate, given)
-        ),
-        "",
-    )
+    endings = (_ending(name), f"{_ending(name)}s")
+    found = (candidate for ending in endings for candidate in candidates if _ending(candidate) == ending)
+    usable = (other for other in found if other != name and other in inputs.known() and _is_read(other, given))
+    return next(usable, "")
 
 
 def _option(name: str, given: Given) -> str:
@@ -246,15 +236,10 @@ def _shared_name(name: str, given: Given) -> str:
 def _meant(name: str, siblings: Sequence[str], given: Given) -> str:
     """Compare the names without their prefixes, which would make all variables of a role look alike."""
     ending = _ending(name)
-    elsewhere = (
-        candidate for candidate in sorted(inputs.known()) if _ending(candidate) == ending and _is_read(candidate, given)
-    )
-    by_ending = {_ending(candidate): candidate for candidate in siblings}
-    shortened = [other_ending for other_ending in by_ending if other_ending.startswith(ending)]
-    close = [
-        by_ending[other_ending]
-        for other_ending in shortened or difflib.get_close_matches(ending, by_ending, n=1, cutoff=SIMILAR)
-    ]
+    elsewhere = (known for known in sorted(inputs.known()) if _ending(known) == ending and _is_read(known, given))
+    by_ending = {_ending(sibling): sibling for sibling in siblings}
+    longer = [other for other in by_ending if other.startswith(ending)]
+    close = [by_ending[other] for other in longer or difflib.get_close_matches(ending, by_ending, n=1, cutoff=SIMILAR)]
     in_prefix = "" if _typo_of(name) in siblings and inputs.prefix_of(name) else _typo_of(name)
     return _without_prefix(name, given) or next(iter(close), "") or next(elsewhere, "") or in_prefix
 

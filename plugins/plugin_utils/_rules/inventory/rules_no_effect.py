@@ -55,11 +55,9 @@ def of_other_hosts(inventory: Inventory, kept: Mapping[str, Mapping[str, Any]]) 
 
     kept: by host, the values that came from the running cluster, and not from the inventory.
     """
-    for variable in (
-        candidate
-        for candidate in VARIABLES
-        if (candidate.same or candidate.control_plane_same) and inventory.control_planes
-    ):
+    for variable in VARIABLES if inventory.control_planes else ():
+        if not (variable.same or variable.control_plane_same):
+            continue
         name, deciding = variable.name, {*(inventory.nodes if variable.same else inventory.control_planes)}
         used = inventory.value(name, inventory.control_planes[0])
         given = {host: inventory.variables.get(host, {}).get(name) for host in inventory.hosts if host not in deciding}
