@@ -86,7 +86,7 @@ def observe(module: AnsibleModule) -> dict[str, Any]:
     if module.params["only_down"]:
         nodes = cluster.health()["nodes"]
         not_ready = [node["name"] for node in nodes if not node["ready"]]
-        return {"changed": False, "down": settle.down_workers(nodes), "not_ready": not_ready}
+        return {"changed": False, **settle.DownNodes(down=settle.down_workers(nodes), not_ready=not_ready)}
     timeout = module.params["settle_timeout"]
     if timeout and absent_components(settle.settled(cluster.health, settle.cluster_is_healthy, timeout)):
         settle.settled(cluster.health, settle.cluster_is_healthy, settle.MIRROR_PODS_SECONDS)

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
-from typing import Any
+from typing import Any, TypedDict
 
 from ..._core import clock
 from .assemble import CONTROL_PLANE, absent_components
@@ -14,6 +14,13 @@ from .assemble import CONTROL_PLANE, absent_components
 POLL_SECONDS = 2.0
 # After a minor upgrade, the kubelet deletes its mirror pods and recreates them up to 90 s later.
 MIRROR_PODS_SECONDS = 120.0
+
+
+class DownNodes(TypedDict, total=False):
+    """The result of upgrade_cluster_facts with only_down. Both keys are absent if the cluster could not be read."""
+
+    down: list[str]
+    not_ready: list[str]
 
 
 def settled(

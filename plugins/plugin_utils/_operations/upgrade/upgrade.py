@@ -23,6 +23,7 @@ from . import application_urls, maintenance_window, progress
 from .upgrade_order import AUTO, sizes
 
 if TYPE_CHECKING:
+    from ....module_utils._health.upgrade.settle import DownNodes
     from ....module_utils._version.upgrade_path import HopData
     from ..._rules.upgrade.result import Order, PlanResult
 
@@ -37,6 +38,12 @@ GO_ON = "then run the same playbook again to resume."
 OPERATIONS = {"upgrade_cluster": "upgrade", "patch_nodes": "patching", "migrate_cluster": "migration"}
 # The number of names in a line about the nodes.
 NAMED = 10
+
+
+class DownHosts(TypedDict):
+    """hosts: the inventory's names of the workers that are down."""
+
+    hosts: list[str]
 
 
 class Participants(TypedDict):
@@ -160,8 +167,8 @@ def refuse_hooks(host: Host) -> None:
         raise KubeopsError(f"upgrade_cluster_hooks: {fault}. {fix}")
 
 
-def down_hosts(host: Host, *, found: Result) -> dict[str, list[str]]:
-    """The hosts that the run goes on without; none if no other host would remain. found: of upgrade_cluster_facts."""
+def down_hosts(host: Host, *, found: DownNodes) -> DownHosts:
+    """The hosts that the run goes on without; none if no other host would remain."""
     down, present = found.get("down") or (), host["ansible_play_hosts"]
     workers = [name for name in present if down and name not in host.group(CONTROL_PLANE)]
     hosts = [node["host"] for node in cluster_nodes(workers, host.hostvars) if node["name"] in down]
