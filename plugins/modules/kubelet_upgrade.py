@@ -150,7 +150,7 @@ def _verify(runner: Runner, target: str, timeout: float, before: Mapping[str, cr
             fix="check journalctl -u kubelet on the node, repair it, then run the same playbook again",
             details={VERBOSE: list(attempt.log)},
         )
-    replaced = kubelet.wait_for_replacement(runner, before)
+    replaced = kubelet.wait_for_replacement(before)
     upgrade_act.verify(target)
     if before and replaced:
         # The kubelet had no API server meanwhile. Its watches are in a back-off of up to a minute (NewReflector in

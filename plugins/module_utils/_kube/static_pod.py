@@ -54,12 +54,17 @@ class StaticPod:
     @property
     def version(self) -> str:
         """Tag of the image, for instance ``v1.36.3``; empty when pinned by digest."""
-        return self.image.partition("@")[0].rpartition("/")[2].partition(":")[2]
+        return image_tag(self.image)
 
     def argument(self, name: str, default: str = "") -> str:
         """Return the last value of a flag, which is the one that counts."""
         values = self.arguments.get(name)
         return values[-1] if values else default
+
+
+def image_tag(image: str) -> str:
+    """The tag of an image reference; empty if it has none."""
+    return image.partition("@")[0].rpartition("/")[2].partition(":")[2]
 
 
 def parse(manifest: str) -> StaticPod:

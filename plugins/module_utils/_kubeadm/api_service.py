@@ -23,6 +23,7 @@ from urllib.parse import urlsplit
 
 from .._core import clock, files, paths
 from .._core.errors import KubeopsError
+from .._core.ip import bracket
 from .._kube import kubeconfig
 from .._kube.api import MERGE_PATCH, ApiClient, admin, object_path
 
@@ -113,7 +114,7 @@ def withdraw(api: ApiClient, node: str, url: str, others: int, linger: float) ->
     if not (staying and owner and address):
         return False
     enforce(api, owner, address, staying)
-    servers = [api.at(f"https://{f'[{peer}]' if ':' in peer else peer}:{urlsplit(url).port}") for peer in staying]
+    servers = [api.at(f"https://{bracket(peer)}:{urlsplit(url).port}") for peer in staying]
     left = clock.monotonic()
 
     def stays_out() -> bool:

@@ -69,7 +69,7 @@ def replaces_static_pods(running: str, target: str) -> bool:
     return not running or KubeVersion.parse(running).line != KubeVersion.parse(target).line
 
 
-def wait_for_replacement(runner: Runner, before: Mapping[str, Container]) -> bool:
+def wait_for_replacement(before: Mapping[str, Container]) -> bool:
     """Wait until all of these static pod containers have been replaced; False if some have not.
 
     A kubelet reports Ready before it replaces them, and until then they look healthy.

@@ -69,7 +69,7 @@ def _own_files() -> drift.Live:
 
 def own_version() -> str:
     """Return the version that this node's API server has by its manifest."""
-    return static_pod.parse(files.read_text(f"{paths.MANIFESTS}/kube-apiserver.yaml") or "").version
+    return own_etcd.api_server().version
 
 
 def found_addresses(live: drift.Live) -> list[str]:

@@ -197,7 +197,7 @@ def _leaf(signed: x509.Certificate | x509.CertificateSigningRequest) -> Leaf:
 def same_key(key: bytes, signed: bytes) -> bool:
     """Tell whether a private key belongs to a certificate or a request."""
     other = _request(signed) if b"REQUEST-----" in signed else _certificate(signed, "the certificate")
-    return _same_public(_private_key(key).public_key(), other.public_key())
+    return load.public_key_bytes(_private_key(key).public_key()) == load.public_key_bytes(other.public_key())
 
 
 def key_type(certificate: bytes) -> str:
@@ -232,7 +232,7 @@ def require_able(ca_cert: bytes, ca_key: bytes, now: datetime) -> None:
 
 
 def _require_able(authority: x509.Certificate, key: PrivateKey, end: datetime, now: datetime) -> None:
-    if not _same_public(key.public_key(), authority.public_key()):
+    if load.public_key_bytes(key.public_key()) != load.public_key_bytes(authority.public_key()):
         raise Refusal(
             "the CA key does not match the CA certificate",
             seen=f"certificate of {authority.subject.rfc4514_string()}",
@@ -361,11 +361,6 @@ def _private_key(pem: bytes) -> PrivateKey:
     if not isinstance(key, (rsa.RSAPrivateKey, ec.EllipticCurvePrivateKey)):
         raise KubeopsError("the private key is neither RSA nor ECDSA", seen=type(key).__name__)
     return key
-
-
-def _same_public(key: Any, other: Any) -> bool:
-    form = (serialization.Encoding.DER, serialization.PublicFormat.SubjectPublicKeyInfo)
-    return bool(key.public_bytes(*form) == other.public_bytes(*form))
 
 
 def _whole_second(moment: datetime) -> datetime:

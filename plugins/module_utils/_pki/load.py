@@ -166,7 +166,7 @@ def _certificate(der: bytes) -> Certificate:
         key_bits=bits,
         signature_hash=getattr(_signature_hash(parsed), "name", ""),
         fingerprint=parsed.fingerprint(hashes.SHA256()).hex(),
-        public_key=_spki(public),
+        public_key=public_key_bytes(public),
         der=der,
     )
 
@@ -175,9 +175,9 @@ def _certificate(der: bytes) -> Certificate:
 def _private_key(der: bytes) -> Key:
     if numbers := rsa_key.public_numbers(der):
         public = rsa.RSAPublicNumbers(*numbers).public_key()
-        return Key(*_kind(public), private=True, public_key=_spki(public))
+        return Key(*_kind(public), private=True, public_key=public_key_bytes(public))
     private = _load_private(der)
-    return Key(*_kind(private), private=True, public_key=_spki(private.public_key()))
+    return Key(*_kind(private), private=True, public_key=public_key_bytes(private.public_key()))
 
 
 def _load_private(der: bytes) -> Any:
@@ -195,7 +195,7 @@ def _load_private(der: bytes) -> Any:
 def _public_key(der: bytes) -> Key:
     load = serialization.load_pem_public_key if der[:1] == b"-" else serialization.load_der_public_key
     public = load(der)
-    return Key(*_kind(public), private=False, public_key=_spki(public))
+    return Key(*_kind(public), private=False, public_key=public_key_bytes(public))
 
 
 def _request(der: bytes) -> Request:
@@ -215,7 +215,7 @@ def _request(der: bytes) -> Request:
         key_type=key_type,
         key_bits=bits,
         signed=bool(parsed.is_signature_valid),
-        public_key=_spki(public),
+        public_key=public_key_bytes(public),
     )
 
 
@@ -325,6 +325,7 @@ def _kind(key: Any) -> tuple[str, int]:
     raise Unreadable("unsupported", "Kubernetes does not support this key type", type(key).__name__)
 
 
-def _spki(public: Any) -> bytes:
+def public_key_bytes(public: Any) -> bytes:
+    """A public key as DER, in which form keys are compared."""
     form = (serialization.Encoding.DER, serialization.PublicFormat.SubjectPublicKeyInfo)
     return bytes(public.public_bytes(*form))

@@ -14,6 +14,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from ...module_utils._core.errors import KubeopsError
+from ...module_utils._core.ip import bracket
 from ...module_utils._kube import api
 from ...module_utils._kube.kubeconfig import with_one_context
 from ...module_utils._pki import issue
@@ -33,7 +34,7 @@ class Session:
     """One API server. directory is private, and contains the files CA and IDENTITY."""
 
     def __init__(self, address: str, port: int, directory: Path) -> None:
-        self.url = f"https://[{address}]:{port}" if ":" in address else f"https://{address}:{port}"
+        self.url = f"https://{bracket(address)}:{port}"
         self.address, self.port, self.directory = address, port, directory
         client = api.ApiClient(self.url, str(directory / CA), str(directory / IDENTITY), REQUEST_SECONDS)
         self._client = client.kept(SERVER_NAME, CONNECT_SECONDS)

@@ -15,6 +15,7 @@ from typing import Any
 
 from ..._core import clock, files, paths
 from ..._core.errors import KubeopsError, Refusal
+from ..._core.ip import bracket
 from ..._core.runner import Runner
 from ..._kube import kubeconfig
 from ..._kube.api import ApiClient, admin, object_path
@@ -70,7 +71,7 @@ def service(api: ApiClient) -> program.Target:
         return program.Target(now, unmeasured=f"its address could not be read ({error.what})")
     if not spec:
         return program.Target(now, unmeasured="it does not exist")
-    host = f"[{spec['clusterIP']}]" if ":" in spec["clusterIP"] else spec["clusterIP"]
+    host = bracket(spec["clusterIP"])
     return program.Target(now, address=f"{host}:{spec['ports'][0]['port']}", unmeasured="it had not responded yet")
 
 

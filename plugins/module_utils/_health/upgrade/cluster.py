@@ -22,6 +22,7 @@ from ..._kube.drain import facts as drain_facts
 from ..._kube.drain import model as drain_model
 from ..._kube.drain.act import BUDGETS
 from ..._kube.fields import below
+from ..._kube.static_pod import image_tag
 from ..._kubeadm import by_hand, cluster_configuration, lock_record, output, own_etcd, stored_configuration
 from ..._kubeadm.addons import manual_fields
 from ..._kubeadm.cluster_probe import component_summary, node_summary
@@ -171,7 +172,7 @@ def _merged(apis: list[dict[str, str]]) -> list[dict[str, str]]:
 
 def image_version(image: str) -> str:
     """The version in an image tag; empty if the tag is not a version."""
-    tag = image.partition("@")[0].rpartition("/")[2].partition(":")[2]
+    tag = image_tag(image)
     try:
         return str(component_version(tag))
     except ValueError:

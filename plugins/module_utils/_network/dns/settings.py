@@ -10,6 +10,7 @@ from ipaddress import ip_address
 from typing import Any
 
 from ..._core.forms import is_dns_name
+from ..._core.ip import bracket
 
 # More servers make the plugin forward refuse to start (plugin/forward/setup.go of CoreDNS).
 MOST_SERVERS = 15
@@ -72,4 +73,4 @@ def _server(text: str) -> str:
         raise ValueError(f"{text!r} has an invalid port")
     if ip_address(address).is_loopback or ip_address(address).is_unspecified:
         raise ValueError(f"{address} would be CoreDNS's own pod, so queries would loop")
-    return f"{f'[{address}]' if ':' in address else address}:{int(rest[1:])}" if rest else address
+    return f"{bracket(address)}:{int(rest[1:])}" if rest else address

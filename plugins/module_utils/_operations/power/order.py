@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..._core.ip import bracket
 from ..._kube import api_object
 
 CONTROLLERS, APPLICATIONS, STATEFUL = "controllers", "applications", "stateful applications"
@@ -106,7 +107,7 @@ def _hook(container: Mapping[str, Any], item: Mapping[str, Any]) -> Mapping[str,
     port = ports.get(get["port"], get["port"])
     if not host or not isinstance(port, int):
         return {}
-    authority = f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
+    authority = f"{bracket(host)}:{port}"
     return {
         "url": f"{get.get('scheme', 'HTTP').lower()}://{authority}/{get.get('path', '').lstrip('/')}",
         "headers": {header["name"]: header["value"] for header in get.get("httpHeaders", ())},

@@ -26,6 +26,7 @@ from ....module_utils._kube.api import ApiClient, decoded
 from ....module_utils._kube.drain import model as drain
 from ....module_utils._kube.drain import predict
 from ....module_utils._kube.drain.act import BUDGETS
+from ....module_utils._kube.static_pod import image_tag
 from ....module_utils._kubeadm.cluster_probe import STATIC_PODS, component_summary, node_summary
 from ....module_utils._version.model import KUBE_PROXY
 from ..._rules.fleet.distributions import is_mark
@@ -192,7 +193,7 @@ def _components(api: Api) -> list[Item]:
 
 def _component(pod: Item) -> Item:
     found = component_summary(pod)
-    tag = found["image"].partition("@")[0].rpartition("/")[2].partition(":")[2]
+    tag = image_tag(found["image"])
     # The tags of cloud-controller-managers and of etcd are not Kubernetes versions.
     known = found["component"].startswith("kube-") or not found["component"]
     return {"node": found["node"], "component": found["component"], "tag": tag if known else "", "marks": _marks(pod)}

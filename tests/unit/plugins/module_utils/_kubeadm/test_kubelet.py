@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Programs, Runner
 from ansible_collections.kubeops.cluster.plugins.module_utils._host.runtime.cri import Container
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import kubelet
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.kubelet import Observed, plan
@@ -67,4 +66,4 @@ def test_replacement_is_waited_for(
     monkeypatch.setattr(kubelet.clock, "monotonic", lambda: float(next(times)))
     monkeypatch.setattr(kubelet.clock.time, "sleep", lambda _seconds: None)
     monkeypatch.setattr(kubelet.containers, "newest", lambda: looks.pop(0))
-    assert kubelet.wait_for_replacement(Runner(Programs()), before) is replaced
+    assert kubelet.wait_for_replacement(before) is replaced
