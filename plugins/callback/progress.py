@@ -236,5 +236,5 @@ def silent(name: str) -> Callable[..., None]:
     return unless_verbose(event)
 
 
-for one in SILENT:
-    setattr(CallbackModule, one, silent(one))
+for event_name in SILENT:
+    setattr(CallbackModule, event_name, silent(event_name))
