@@ -5,15 +5,13 @@
 
 from __future__ import annotations
 
-import base64
-import gzip
-import json
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
 from ....module_utils._core.errors import Refusal
+from ....module_utils._kube import helm_secret
 from .chart import Chart, numbers
 
 DEPLOYED, UNINSTALLED, UNINSTALLING = "deployed", "uninstalled", "uninstalling"
@@ -56,9 +54,8 @@ class Release:
 
 
 def from_secret(secret: Mapping[str, Any]) -> Release:
-    """Decode a Secret of type helm.sh/release.v1; see decodeRelease in Helm's pkg/storage/driver/util.go."""
-    packed = base64.b64decode(base64.b64decode(secret["data"]["release"]))
-    stored = json.loads(gzip.decompress(packed) if packed.startswith(b"\x1f\x8b") else packed)
+    """Decode a Secret of type helm.sh/release.v1."""
+    stored = helm_secret.decoded(secret)
     chart = stored["chart"]["metadata"]
     return Release(
         stored["version"],
