@@ -72,6 +72,12 @@ options:
     elements: dict
     default: []
     suboptions: *pod
+  restricted_pods:
+    description: Pods on this node that a policy seems to cut off from DNS. Each asks its own nameserver.
+    type: list
+    elements: dict
+    default: []
+    suboptions: *pod
   services:
     description: The Service of the test pods, as C(address:port).
     type: list

@@ -47,6 +47,8 @@ DNS_SERVICE, DNS_POD, LARGE, API_SERVICE, ENDPOINT = (
     "endpoint",
 )
 TEST_POD, NEW_SERVICE, NAME, API_SERVER = "test_pod", "new_service", "name", "api_server"
+# A query from a pod that a policy seems to cut off from DNS.
+RESTRICTED = "restricted"
 # CoreDNS's health endpoint, as kubeadm configures it.
 HEALTH_PORT = 8080
 # More than a jumbo frame, and less than the limit of web servers for headers.
@@ -65,6 +67,7 @@ OPTIONS: dict[str, Any] = {
     "endpoint": {"type": "str", "default": ""},
     "pod": {"type": "dict", "options": POD},
     "test_pods": _PODS,
+    "restricted_pods": _PODS,
     "services": {"type": "list", "elements": "str", "default": []},
     "service_name": {"type": "str", "default": ""},
     "patience": {"type": "int", "default": 5},
@@ -102,14 +105,32 @@ def look(given: Mapping[str, Any]) -> list[Probe]:
     process = owner(pod["address"]) if pod else None
     closed = (DNS_SERVICE, DNS_POD) if options["dns_only_for_pods"] and process is not None else ()
     tried = partial(_tried, clock.monotonic() + options["patience"])
-    with ThreadPoolExecutor(1) as beside:
+    with ThreadPoolExecutor(THREADS) as beside:
+        restricted = beside.map(_from_restricted, options["restricted_pods"])
         from_node = beside.submit(tried, [one for one in attempts if one.kind not in closed], NODE, None)
         from_pod: list[Probe] = []
         if process is not None:
             own = [*(one for one in attempts if one.kind != ENDPOINT), *_by_name(process, options["service_name"])]
             with suppress(BrokenThreadPool):  # the pod ended meanwhile
                 from_pod = tried(own, f"pod {pod['name']}", partial(enter, process))
-    return [*from_node.result(), *from_pod]
+    return [*from_node.result(), *from_pod, *(probe for probes in restricted for probe in probes)]
+
+
+def _from_restricted(pod: Mapping[str, str]) -> list[Probe]:
+    """Ask the pod's own nameserver, which need not be the DNS Service. Any answer will do."""
+    with suppress(BrokenThreadPool):  # the pod ended meanwhile
+        if (process := owner(pod["address"])) is not None:
+            own = [
+                attempt._replace(kind=RESTRICTED, ask=partial(_is_silent, attempt.ask))
+                for attempt in _by_name(process, "kubernetes")
+            ]
+            return _tried(clock.monotonic() + 2 * SECONDS, own, f"pod {pod['name']}", partial(enter, process))
+    return []
+
+
+def _is_silent(ask: Callable[[float], str], seconds: float) -> str:
+    seen = ask(seconds)
+    return "" if seen.startswith(("no record", "code ", *dns.CODES.values())) else seen
 
 
 def _tried(

@@ -16,6 +16,13 @@ from . import probe
 from .pods import Pod
 
 SYSTEM = "kube-system"
+CILIUM_GROUP = "cilium.io/v2"
+# The policies that can select CoreDNS.
+DNS_POLICIES = (
+    object_path("networkpolicies", "", SYSTEM, "networking.k8s.io/v1"),
+    object_path("ciliumnetworkpolicies", "", SYSTEM, CILIUM_GROUP),
+    object_path("ciliumclusterwidenetworkpolicies", "", group=CILIUM_GROUP),
+)
 
 
 class Targets(TypedDict):
@@ -46,7 +53,7 @@ def read(api: ApiClient, rollout_seconds: float = 0) -> Targets:
             {"name": name, "node": end["nodeName"], "address": end["addresses"][0]} for name, end in pods.items()
         ],
         # A NetworkPolicy that admits all pods need not admit nodes.
-        "dns_only_for_pods": bool(api.items(object_path("networkpolicies", "", SYSTEM, "networking.k8s.io/v1"))),
+        "dns_only_for_pods": any(map(api.items, DNS_POLICIES)),
         "api_address": str(service.get("spec", {}).get("clusterIP", "")),
         "api_servers": [
             f"{bracket(end['addresses'][0])}:{part['ports'][0]['port']}"
