@@ -14,6 +14,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis 
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import logs
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.health import diagnosis
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.observed import TEST_PODS
 
 FIXTURES = Path(__file__).parent / "unit" / "fixtures" / "diagnosis"
 COMPONENTS = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
@@ -31,7 +32,7 @@ def diagnose(case: Data) -> Data:
     names = list(case["nodes"])
     groups = {"control_plane": [n for n in names if n.startswith("cp")], "workers": [n for n in names if n[0] == "w"]}
     hosts = case.get("limit", names)
-    hostvars: dict[str, Data] = {name: {"ansible_host": name} for name in names}
+    hostvars: dict[str, Data] = {name: {"ansible_host": name, TEST_PODS: case.get("test_pods", {})} for name in names}
     collected = {name: result(case, name) if name in hosts else {} for name in names}
     probed = {name: {"paths": case.get("paths", {}).get(name, [])} for name in hosts}
     variables = {

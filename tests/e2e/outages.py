@@ -45,11 +45,12 @@ def outage(
     *rules: str,
     names: str = "",
     by_hand: Mapping[str, str] | None = None,
+    table: dict[str, Outage] = OUTAGES,
 ) -> Callable[[Steps], Steps]:
     """Add an outage to the table."""
 
     def added(steps: Steps) -> Steps:
-        OUTAGES[steps.__name__] = Outage(steps.__name__, rules, steps, names, by_hand)
+        table[steps.__name__] = Outage(steps.__name__, rules, steps, names, by_hand)
         return steps
 
     return added

@@ -56,6 +56,11 @@ certificate_misplaced: the file holds a certificate that does not belong there
 certificate_not_as_asked: the signed certificate does not match its certificate signing request
 certificate_unknown: no certificate has this name
 certificate_unreadable: the certificate cannot be read
+cilium.addresses: a node's pod CIDR, or Cilium's pool of pod CIDRs, is exhausted
+cilium.api: Cilium's agent cannot reach the API server
+cilium.operator: Cilium's operator is not running, or an agent waits for it
+cilium.policy: a Cilium policy blocks DNS
+cilium.setting: Cilium's agent exits because of a setting
 cluster_name: the cluster's name cannot be used for snapshots
 component_not_ready: a control plane component is not ready
 components.etcd: etcd does not start with this setting

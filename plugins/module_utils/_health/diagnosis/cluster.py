@@ -23,6 +23,7 @@ from ..system_objects.probe import stored_configuration
 from ..verify import probe
 from ..verify.model import pod_condition
 from . import extensions, lacking_pods, services, workloads
+from .cilium import objects as cilium
 from .containers import NAMESPACES
 from .model import SystemPod
 from .parts import Kubeadm, Place, Request, Targets
@@ -45,6 +46,7 @@ def parts() -> dict[str, Callable[[ApiClient], Any]]:
         "aggregated_apis": extensions.aggregated_apis,
         "kubeadm": _kubeadm,
         "targets": targets,
+        "cilium": cilium.collect,
         "job": job.observe,
     }
 
@@ -120,13 +122,14 @@ def targets(api: ApiClient) -> Targets:
     # A terminating pod stays Ready for a while after it has stopped responding.
     pods = [pod for pod in running if "deletionTimestamp" not in pod["metadata"]]
     policies = _items(api, "/apis/networking.k8s.io/v1/networkpolicies")
+    restricted = {policy["metadata"].get("namespace", "") for policy in (*policies, *cilium.read_policies(api))}
     service = api.get(object_path("services", "kubernetes", "default")) or {}
     return {
         "dns_address": probe.dns_address(api),
         "api_address": str(service.get("spec", {}).get("clusterIP", "")),
         "dns_pods": [_place(pod) for pod in pods if _serves_dns(pod)],
         "dns_policies": isolating(policies, [pod for pod in pods if _serves_dns(pod)]),
-        "sources": sources(pods, {policy["metadata"]["namespace"] for policy in policies}),
+        "sources": {} if "" in restricted else sources(pods, restricted),
     }
 
 

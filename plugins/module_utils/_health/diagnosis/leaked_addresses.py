@@ -43,7 +43,7 @@ def find(runtime: cri.Client) -> dict[Path, str]:
     reserved = _reservations()
     known = {sandbox.id for sandbox in runtime.sandboxes()} if reserved else set()
     unknown = {path: text for path, text in reserved.items() if known.isdisjoint(text.split()[:1])}
-    used = _in_use() if unknown else set()
+    used = in_use() if unknown else set()
     return {path: text for path, text in unknown.items() if path.name not in used}
 
 
@@ -59,7 +59,7 @@ def _reservations() -> dict[Path, str]:
     return {path: text for path, text in texts.items() if text is not None}
 
 
-def _in_use() -> set[str]:
+def in_use() -> set[str]:
     """The addresses of all processes. A runtime that has lost its state does not list pods that are still running."""
     found: dict[Path, set[str]] = {}
     for process in Path("/proc").glob("[0-9]*"):

@@ -29,6 +29,7 @@ from ..._network.reachability import probe_reachability
 from ..._pki import check, load, policy
 from ..node_facts import probe_node
 from . import containers, disk, given_values, network, redaction, watches
+from .cilium import agent as cilium_agent
 from .live import probe as live
 from .parts import Certificate, Etcd, Member
 
@@ -73,6 +74,7 @@ def collect(runner: Runner, options: Mapping[str, Any], survey: Callable[[], Any
         "cgroup_drivers": _cgroup_drivers,
         "network": lambda: network.collect(runner, options["peers"]),
         "live": lambda: live.collect(runner, options.get("endpoint", "")),
+        "cilium": cilium_agent.collect,
         "memory": lambda: memory(files.read_text("/proc/meminfo") or ""),
         "peers": lambda: probe_reachability(peers, [], [], REACH_SECONDS)["peers"],
         "unfinished": lambda: {name: redact(text) for name, text in journal.unfinished().items()},

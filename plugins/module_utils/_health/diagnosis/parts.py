@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, TypedDict
 
+from .cilium.model import Agent, Objects
 from .live.model import Live, Workload
 from .model import LargeFile, NodeNetwork, NodeObject, Peer, SystemPod
 
@@ -222,6 +223,7 @@ class Cluster(TypedDict, total=False):
     aggregated_apis: list[AggregatedApi]
     kubeadm: Kubeadm
     targets: Targets
+    cilium: Objects
     job: dict[str, Any]
 
 
@@ -244,6 +246,7 @@ class Observed(TypedDict, total=False):
     cgroup_drivers: dict[str, str]
     network: NodeNetwork
     live: Live
+    cilium: Agent
     memory: dict[str, int]
     peers: list[Peer]
     unfinished: dict[str, str]

@@ -29,7 +29,7 @@ RUNNING = f"{object_path('pods', '')}?fieldSelector=status.phase%3DRunning%2Cspe
 POD_FIELDS = (
     *below("metadata", "uid", "generateName", "labels", "finalizers", "creationTimestamp", "deletionTimestamp"),
     "metadata.ownerReferences.kind",
-    *below("spec", "nodeName", "schedulerName", "resourceClaims", "tolerations.key"),
+    *below("spec", "nodeName", "schedulerName", "serviceAccountName", "resourceClaims", "tolerations.key"),
     *below("status", "phase", "podIP", "startTime"),
     *below("status.conditions", "type", "status", "reason", "message", "lastTransitionTime"),
     *below("status.containerStatuses", "name", "state.waiting", "state.terminated"),

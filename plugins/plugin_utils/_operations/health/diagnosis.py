@@ -17,6 +17,7 @@ from ....module_utils._network.load_balancer.model import LOOPBACK
 from ....module_utils._operations.repair.model import API_SERVER, CONTROLLER_MANAGER, KUBELET, RUNTIME, SCHEDULER
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._rules.diagnosis import located, migrating, rank
+from ..._rules.diagnosis.cilium import rules as cilium
 from ..._rules.diagnosis.model import ENDPOINT, Evidence, NetworkObjects, Node
 from ..._run import commands, migration, observed
 from ..._run.control_plane import ControlPlanes
@@ -113,6 +114,7 @@ def start_pods(
         skipped = _obstacle(host, collected)
     # A Node stays Ready for most of a minute after its kubelet has stopped.
     down = [name for name in host["ansible_play_hosts"] if not _runs_pods(host, name, collected[name])]
+    down += cilium.without_new_pods(gathered(host, collected, NO_RESULTS))
     return pod_test.start(control_planes, host, {**options, "without": down}, skipped=skipped, api_host=api_host)
 
 
@@ -155,6 +157,9 @@ def paths(
     """Options of node_paths; None if no API server has reported the targets."""
     reported_by_api = _cluster(host, collected)
     found = path_options(host, reported_by_api.get("targets"), reported_by_api.get("nodes") or (), collected)
+    suspects = (block["source"] for block in (reported_by_api.get("cilium") or {}).get("blocks", ()))
+    if found and (own := {pod["name"]: pod for pod in suspects if pod and pod["node"] == node_name(host)}):
+        found["restricted_pods"] = list(own.values())
     if found and after_outage:
         found["patience"] = pod_test.patience(started[host.name])
     return with_test_pods(host, found, started[host.name])

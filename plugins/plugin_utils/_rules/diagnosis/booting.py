@@ -12,7 +12,7 @@ from typing import Any
 from ....module_utils._core.finding import some
 from ....module_utils._operations.repair.model import NEEDS, TOOLS
 from . import rank
-from .effects import DISTORT_FILES
+from .effects import CILIUM_AGENT, DISTORT_FILES
 from .model import CERTAIN, COMPONENTS, Cause, Evidence
 from .rules_pod_test import NOT_TESTED
 
@@ -22,7 +22,7 @@ START_SECONDS = 120
 LASTING = frozenset((
     "api.etcd_space", "api.etcd_split_brain", "api.expired_certificates", "etcd.data", "kubelet.client_link",
     "runtime.state", "start.disk", "start.manifest", *DISTORT_FILES, *(f"{name}.flag" for name in COMPONENTS),
-    *(f"files.{name}" for name in NEEDS if name != TOOLS),
+    *(f"files.{name}" for name in NEEDS if name != TOOLS), CILIUM_AGENT,
 ))  # fmt: skip
 # One probe that times out on a busy host is enough for these.
 FROM_ONE_PROBE = frozenset((

@@ -38,6 +38,8 @@ _API = (*_WRITES, "api.load_balancer")
 LIVE = "live"
 _TEST = (LIVE, *_POD_NETWORK, *_TRAFFIC, "network.blocked")
 NETWORK_OBJECTS = "objects.network"
+# An agent that cannot start for a known reason, one that waits for the operator, and a full pod CIDR.
+CILIUM_AGENT, CILIUM_WAITING, CILIUM_ADDRESSES = "cilium.agent", "cilium.waiting", "cilium.addresses"
 _IDLE = (*_OTHER_COMPONENTS, "kube-controller-manager.idle", "kube-scheduler.idle", "kubelet.controller_manager")
 _ADDONS = ("addons.coredns", "addons.kube-proxy")
 
@@ -61,6 +63,7 @@ SAME_HOST: Mapping[str, tuple[str, ...]] = {
     "join.incomplete": (*_API_SERVER, *_JOIN),
     "proxy.down": (*_PODS, *_PRESSURE),
     "pods.agent": (*_PODS, *_PRESSURE, "proxy.down"),
+    "cilium.operator": (*_PODS, *_PRESSURE),
     "kubelet.pod_network": (*_PODS, "proxy.down", "pods.agent"),
     "pods.routes": _POD_NETWORK,
     "pods.sandbox": _POD_NETWORK,
@@ -121,6 +124,9 @@ ANY_HOST: Mapping[str, tuple[str, ...]] = {
     "join.incomplete": (*_API, "objects.join"),
     "proxy.down": (*_API, "addons.kube-proxy", "job.token"),
     "pods.agent": (*_API, "kubelet.controller_manager", "job.token"),
+    "cilium.operator": (*_API, *_IDLE, "job.scheduling", "job.token", "live.workload", "network.blocked", CILIUM_AGENT),
+    CILIUM_WAITING: ("cilium.operator", "cilium.no_operator"),
+    "cilium.policy": (CILIUM_AGENT,),
     "pods.kube_proxy": (*_API, *_ADDONS),
     "pods.services": _API,
     "pods.routes": (*_API, "pods.agent"),
@@ -222,9 +228,16 @@ _LIVE_STATE: Mapping[str, tuple[str, ...]] = {
 # Their effects show on other hosts too.
 _FAR_REACHING = (
     "network.blocked", "live.node_network", "live.pod_network", "live.dns", "live.control_plane", "live.workload",
-    "pods.no_agent", NETWORK_OBJECTS,
+    "pods.no_agent", NETWORK_OBJECTS, "cilium.policy",
 )  # fmt: skip
-_NOT_ABOUT_IMAGES = (*_LIVE_STATE, "pods.no_agent", NETWORK_OBJECTS, PENDING)
+_NO_SANDBOX = ("pods.sandbox", "job.starting", "test.start")
+_CILIUM: Mapping[str, tuple[str, ...]] = {
+    **dict.fromkeys((CILIUM_AGENT, CILIUM_WAITING), ("pods.agent", *_POD_TRAFFIC, *_NO_SANDBOX)),
+    CILIUM_ADDRESSES: _NO_SANDBOX,
+    "cilium.operator": ("unhealthy.pod",),
+    "cilium.policy": ("dns.policy", "dns.failing", "dns.answers", "test.dns", "pods.unreachable", "pods.services"),
+}
+_NOT_ABOUT_IMAGES = (*_LIVE_STATE, *_CILIUM, "pods.no_agent", NETWORK_OBJECTS, PENDING)
 # With these, files look damaged or components look misconfigured.
 _BEFORE_FILES = (*_DISK, "live.name", "live.node", "live.control_plane")
 # A cause that takes the place of these findings.
@@ -243,6 +256,7 @@ STANDS_FOR: Mapping[str, tuple[str, ...]] = {
         "test.local", "test.remote",
     ),
     **_LIVE_STATE,
+    **_CILIUM,
 }  # fmt: skip
 
 
@@ -263,7 +277,8 @@ class Index:
         keys += [(kind, "") for kind in ANY_HOST.get(effect.kind, ())]
         for kind, kinds in STANDS_FOR.items():
             image = effect.kind == "start.image" and kind not in _NOT_ABOUT_IMAGES
-            if effect.kind in kinds or effect.kind.startswith("unhealthy.") or image:
+            observation = effect.kind.startswith("unhealthy.") and kind not in _CILIUM
+            if effect.kind in kinds or observation or image:
                 anywhere = effect.kind in kinds and (kind in _FAR_REACHING or CLUSTER in effect.hosts)
                 keys += [(kind, host) for host in ([""] if anywhere else effect.hosts)]
         if effect.kind.startswith("files."):

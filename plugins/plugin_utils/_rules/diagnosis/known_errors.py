@@ -135,10 +135,10 @@ SANDBOX: Fixes = (
         ),
     ),
 )
-# flannel's pkg/subnet/kube and main.go, Calico's readiness check, and Cilium's k8s client.
+# flannel's pkg/subnet/kube and main.go, Calico's readiness check, and Cilium's pkg/node/sync.
 CNI_AGENT: Fixes = (
     (
-        r"pod cidr not assigned|does(n't| not) contain .*PodCIDR",
+        r"pod cidr not assigned|does(n't| not) contain .*PodCIDR|PodCIDR not available",
         Fix(
             "the Node's spec.podCIDR is missing or outside the CNI plugin's network. Make sure that the controller "
             "manager's --cluster-cidr (kubeops_pod_subnet) is set and matches the plugin's configuration",
@@ -150,14 +150,6 @@ CNI_AGENT: Fixes = (
         Fix(
             "load the kernel module (modprobe br_netfilter), or run create_cluster, which loads it at boot",
             CREATE_CLUSTER,
-        ),
-    ),
-    (
-        r"Unable to contact k8s api-server",
-        Fix(
-            "Cilium cannot reach the API server. If Cilium implements Services, set its k8sServiceHost and "
-            "k8sServicePort to the control plane endpoint",
-            query("-n kube-system describe daemonset cilium"),
         ),
     ),
     (

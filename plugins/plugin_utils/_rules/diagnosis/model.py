@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, TypedDict
 from ....module_utils._core.finding import some
 from ....module_utils._core.ip import bracket
 from ....module_utils._health.diagnosis import parts
+from ....module_utils._health.diagnosis.cilium.model import Agent, Objects
 from ....module_utils._health.diagnosis.live.model import Live
 from ....module_utils._health.diagnosis.model import LargeFile, NodeNetwork, NodeObject, Peer, SystemPod
 from ....module_utils._health.verify import dns
@@ -118,6 +119,11 @@ class Node:
     def network(self) -> NodeNetwork:
         """Its CNI files, interfaces, nameservers, ports and firewall rules."""
         return self.observed.get("network") or {}
+
+    @property
+    def cilium(self) -> Agent:
+        """What its Cilium agent reported; empty without one."""
+        return self.observed.get("cilium") or {}
 
     @property
     def large_files(self) -> Mapping[str, Sequence[LargeFile]]:
@@ -384,6 +390,11 @@ class Evidence:
     def node_objects(self) -> Mapping[str, NodeObject]:
         """Node objects by name."""
         return self.cluster.get("nodes") or {}
+
+    @property
+    def cilium(self) -> Objects:
+        """Cilium's API objects; empty with another pod network."""
+        return self.cluster.get("cilium") or {}
 
     def registered(self) -> Iterator[tuple[Node, NodeObject]]:
         """The reachable hosts that have a Node object, with that object."""

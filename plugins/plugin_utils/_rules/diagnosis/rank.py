@@ -32,6 +32,7 @@ from . import (
     rules_start,
     rules_unhealthy,
 )
+from .cilium import rules as cilium
 from .effects import Index
 from .live import rules as live
 from .model import APPLICATION, CERTAINTY, CLUSTER, POSSIBLE, UNPROVEN, Cause, Evidence
@@ -75,6 +76,7 @@ RULES: tuple[Callable[[Evidence], Iterator[Cause]], ...] = (
     rules_kubelet.stopped,
     rules_kubelet.pressure,
     rules_pods.resolver,
+    cilium.causes,
     rules_pods.agent,
     rules_kubelet.no_pod_network,
     rules_pods.sandbox,

@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from ....module_utils._health.verify.pods import NAMESPACE as TEST_NAMESPACE
 from ....module_utils._network.cni.policy_manifest import NAME as POLICY_CONTROLLER
 from . import known_errors
+from .cilium import agents as cilium_agents
 from .model import (
     CERTAIN,
     CLUSTER,
@@ -65,7 +66,8 @@ SANDBOX_ID = re.compile(r'sandbox \\*"([0-9a-f]{12})')
 SANDBOX_SECONDS = 30
 # The overhead of a tunnel: https://docs.tigera.io/calico/latest/networking/configuring/mtu
 VXLAN_BYTES = 50
-TUNNELS = ("flannel.", "vxlan.calico", "cilium_vxlan")
+# Cilium's devices have the MTU of the node network, and its routes subtract the overhead.
+TUNNELS = ("flannel.", "vxlan.calico")
 LINKS = inspect("ip link")
 BRIDGES = ("cni0", "cbr0", "kubeops0")
 
@@ -82,18 +84,21 @@ def _plugin_traffic(seen: Evidence) -> str:
 
 def agent(seen: Evidence) -> Iterator[Cause]:
     """The CNI plugin's pod, or the NetworkPolicy controller that it and new pods wait for, is not ready on a node."""
+    explained = {(host, "cilium") for cause in cilium_agents.causes(seen) for host in cause.hosts}
     for node in (node for node in seen.reachable if not seen.status_unknown(node.name)):
         for pod in (pod for pod in seen.pods_on(node, POLICY_CONTROLLER) if not pod["ready"]):
             what = f"the NetworkPolicy controller ({POLICY_CONTROLLER}) is not ready, so new pods may have no network"
             fix = Fix("fix the error in the pod's log or events", query(f"-n kube-system describe pod {pod['name']}"))
             yield Cause("pods.agent", (node.host,), what, (quote_pod(pod), node.pod_error(pod)), fix)
         for pod in seen.pods_on(node):
-            if pod["app"] in AGENTS and not pod["ready"]:
+            if pod["app"] in AGENTS and not pod["ready"] and (node.host, pod["app"]) not in explained:
                 line = node.pod_error(pod, AGENTS[pod["app"]][0])
                 default = Fix("fix the error in the pod's log or events", container_log(AGENTS[pod["app"]][0]))
                 fix = known_errors.fix_for(line, known_errors.CNI_AGENT, default)
+                problem = node.cilium.get("problem", "") if pod["app"] == "cilium" else ""
+                status = problem and node.quote("agent's status", problem)
                 what = f"the CNI plugin's pod ({pod['app']}) is not ready"
-                yield Cause("pods.agent", (node.host,), what, (quote_pod(pod), line), fix)
+                yield Cause("pods.agent", (node.host,), what, (quote_pod(pod), line, status), fix)
 
 
 def sandbox(seen: Evidence) -> Iterator[Cause]:

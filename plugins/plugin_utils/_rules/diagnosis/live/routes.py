@@ -148,6 +148,8 @@ def _is_obstacle(scene: Scene, node: Node, packet: Packet, way: Way, later: list
         return False  # to_pods knows these routes
     if way.discards:
         return True
+    if packet.name == "pods" and way.route and node.cilium and _is_of_cilium(way.route):
+        return False
     # The packet filter translates a Service's address, and the packet is then routed again.
     if packet.name == "Services" or not later or later[0].discards or later[0].next_hop == way.next_hop:
         return False
@@ -155,6 +157,13 @@ def _is_obstacle(scene: Scene, node: Node, packet: Packet, way: Way, later: list
         return any(within(later[0].route.to, one) for one in scene.ranges("pod_subnet"))
     direct = later[0].route and (not later[0].route.get("via") or packet.name == "pods")
     return bool(direct) and scene.has_healthy and not _carries_traffic(scene, node, packet, way)
+
+
+def _is_of_cilium(route: Route) -> bool:
+    """It marks its routes as the kernel's, also those through other nodes: Cilium's pkg/datapath/linux/node.go."""
+    return route.get("proto") == "kernel" and (
+        route.get("dev").startswith(("cilium_", "lxc")) or bool(route.get("via"))
+    )
 
 
 def _carries_traffic(scene: Scene, node: Node, packet: Packet, way: Way) -> bool:

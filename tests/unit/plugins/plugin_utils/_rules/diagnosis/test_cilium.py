@@ -1,0 +1,116 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Recorded outages of Cilium, and variations of them in which a command would be a guess."""
+
+from __future__ import annotations
+
+import json
+from typing import Any
+
+import pytest
+
+from tests import diagnosis_cases
+
+Case = dict[str, Any]
+
+
+def recorded(name: str) -> Case:
+    healthy, case = (
+        json.loads((diagnosis_cases.FIXTURES / "cilium" / f"{file}.json").read_text()) for file in ("healthy", name)
+    )
+    nodes = {host: {**evidence, **case["nodes"][host]} for host, evidence in healthy["nodes"].items()}
+    variables = {"kubeops_cni": "cilium", "kubeops_addons": ["coredns"]}
+    return {**case, "nodes": nodes, "recorded": True, "variables": variables}
+
+
+def causes(case: Case) -> list[dict[str, Any]]:
+    """Those that are no effects."""
+    return [cause for cause in diagnosis_cases.diagnose(case)["causes"] if cause["commands"] or cause["inspect"]]
+
+
+def objects(case: Case) -> dict[str, Any]:
+    found: dict[str, Any] = case["nodes"]["cp1"]["cluster"]["cilium"]
+    return found
+
+
+def command(cause: dict[str, Any]) -> str:
+    (line,) = cause["commands"]
+    return str(line).replace("\\", "")
+
+
+def test_a_healthy_cluster_has_no_finding() -> None:
+    assert diagnosis_cases.diagnose(recorded("healthy"))["causes"] == []
+
+
+def test_nothing_of_cilium_is_a_suspect_when_its_tunnel_is_blocked() -> None:
+    case = recorded("healthy")
+    for host, probes in case["paths"].items():
+        for probe in (probe for probe in probes if "node" in probe and (host == "w1") != (probe["node"] == "w1")):
+            probe["seen"] = "" if probe["kind"] == "large_packets" else "TimeoutError: timed out"
+    assert [(cause["rule"], cause["commands"]) for cause in causes(case)] == [("unhealthy.network", [])]
+
+
+def test_only_the_setting_that_the_agent_names_is_taken_back() -> None:
+    (cause,) = causes(recorded("bad-setting"))
+    assert (cause["rule"], cause["hosts"]) == ("cilium.setting", ["w1", "w2"])
+    assert '{"data": {"routing-mode": "tunnel"}}' in command(cause) and "labels" not in command(cause)
+    assert "delete pod cilium-d5tck cilium-d8d2m " in command(cause)
+
+
+@pytest.mark.parametrize(
+    ("key", "error"),
+    [
+        ("enable-wireguard", "--enable-wireguard needs a kernel module"),
+        ("ipam", "invalid value for --ipam"),
+        ("debug", "invalid routing mode"),
+    ],
+)
+def test_protection_addresses_and_unnamed_settings_are_only_inspected(key: str, error: str) -> None:
+    case = recorded("bad-setting")
+    objects(case)["settings"] = [{**objects(case)["settings"][-1], "key": key, "value": "true"}]
+    for host in ("w1", "w2"):
+        agent = case["nodes"][host]["containers"]["cilium-agent"]
+        agent.update(crash=[], log=[{"age": 1, "text": f'level=fatal msg="{error}"'}])
+    assert [(cause["rule"], cause["commands"]) for cause in causes(case)] == [("cilium.setting", [])]
+
+
+def test_a_wrong_api_address_is_replaced_in_the_agent_and_the_operator() -> None:
+    (cause,) = causes(recorded("wrong-api-address"))
+    assert cause["rule"] == "cilium.api" and "127.0.0.1:7445" in cause["what"]
+    assert "daemonset/cilium " in command(cause) and "deployment/cilium-operator " in command(cause)
+    assert '"value": "6443"' in command(cause) and "7445" not in command(cause)
+
+
+def test_an_api_address_that_works_on_another_node_stays() -> None:
+    case = recorded("wrong-api-address")
+    case["nodes"]["w1"]["cilium"]["server"] = {**case["nodes"]["cp1"]["cilium"]["server"], "result": "open"}
+    assert [(cause["rule"], cause["commands"]) for cause in causes(case)] == [("cilium.api", [])]
+
+
+def test_leaked_addresses_a_policy_and_a_stopped_operator_each_get_a_command() -> None:
+    addresses, policy, operator = causes(recorded("three-faults"))
+    assert "delete pod cilium-lxnq5" in command(addresses)
+    assert "scale deployment/cilium-operator --replicas=1" in command(operator)
+    exception = json.loads(command(policy).split("'")[1])
+    assert [spec["enableDefaultDeny"] for spec in exception["specs"]] == [{"ingress": False, "egress": False}] * 3
+    assert "default-deny blocks DNS" in policy["what"] and "delete" not in command(policy)
+
+
+def test_no_agent_is_restarted_for_addresses_that_pods_use() -> None:
+    case = recorded("three-faults")
+    case["nodes"]["w1"]["cilium"]["full_pools"][0]["leaked"] = 0
+    assert (causes(case)[0]["rule"], causes(case)[0]["commands"]) == ("cilium.addresses", [])
+
+
+def test_the_text_of_a_policy_proves_nothing_without_a_failed_query() -> None:
+    case = recorded("healthy")
+    objects(case)["blocks"] = objects(recorded("three-faults"))["blocks"]
+    assert causes(case) == []
+
+
+@pytest.mark.parametrize("only_dns", [True, False])
+def test_a_policy_with_a_deny_rule_is_removed_only_if_it_does_nothing_else(only_dns: bool) -> None:
+    case = recorded("three-faults")
+    del objects(case)["blocks"][1:]
+    objects(case)["blocks"][0]["policies"][0].update(denies=True, only_dns=only_dns)
+    policy = next(cause for cause in causes(case) if cause["rule"] == "cilium.policy")
+    assert ["delete ciliumclusterwidenetworkpolicy" in line for line in policy["commands"]] == [True] * only_dns
