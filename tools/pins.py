@@ -38,6 +38,7 @@ class Source:
         image: the image, without its tag.
         series: stay on this minor version.
         since: the data also gets the newest patch release of this and every later minor version.
+        index: of a Helm repository. The pin also gets the checksums of all earlier releases since that minor version.
         copies: files that must repeat the version, such as a role's default.
     """
 
@@ -46,6 +47,7 @@ class Source:
     image: str = ""
     series: str = ""
     since: str = ""
+    index: str = ""
     copies: tuple[str, ...] = ()
 
 
@@ -76,7 +78,13 @@ SOURCES = {
     "calico": Source("projectcalico/calico", _CALICO, since="3.26"),
     # For Kubernetes before 1.35, with which Calico 3.33 is not tested.
     "calico-previous": Source("projectcalico/calico", _CALICO, series="3.32"),
-    "cilium": Source("cilium/cilium", "https://helm.cilium.io/cilium-{number}.tgz", since="1.14"),
+    "cilium": Source(
+        "cilium/cilium",
+        "https://helm.cilium.io/cilium-{number}.tgz",
+        since="1.14",
+        index="https://helm.cilium.io/index.yaml",
+        copies=("docs/cilium.md",),
+    ),
     "kube-router": Source(
         "cloudnativelabs/kube-router",
         image="docker.io/cloudnativelabs/kube-router",
@@ -168,10 +176,23 @@ class Update:
             digest = hashlib.sha256(content).hexdigest()
         image = source.image and f"{source.image}:{tag}"
         fields: dict[str, Any] = {"version": tag, "url": url, "image": image, "sha256": digest}
-        # Bundles that were built before have the earlier images and charts.
-        if (source.image or name == "cilium") and (old := self._known["pins"].get(name)):
-            fields["earlier"] = {**old.get("earlier", {}), old["version"]: old.get("sha256", "")}
+        # Bundles that were built before have the earlier images, and running clusters the earlier charts.
+        if (source.image or source.index) and (old := self._known["pins"].get(name)):
+            known = {**old.get("earlier", {}), old["version"]: old.get("sha256", "")}
+            earlier = {**self._charts(name, tag), **known}
+            fields["earlier"] = {version: earlier[version] for version in sorted(earlier, key=_order)}
         return {key: value for key, value in fields.items() if value}
+
+    def _charts(self, name: str, before: str) -> dict[str, str]:
+        """The checksums in the source's Helm repository, by tag."""
+        source = SOURCES[name]
+        index = yaml.safe_load((source.index and self._download(source.index)) or "{}")
+        return {
+            f"v{chart['version']}": chart["digest"]
+            for chart in index.get("entries", {}).get(name, ())
+            if _RELEASE.fullmatch(chart["version"])
+            and numbers(source.since) <= numbers(chart["version"]) < numbers(before)
+        }
 
 
 def mention(version: str) -> re.Pattern[str]:

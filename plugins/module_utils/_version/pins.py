@@ -19,7 +19,7 @@ from .version import minor_of, numbers
 class Pin:
     """A release. version: as upstream's tag spells it. sha256: of the file at url, or the digest of the image.
 
-    earlier: the checksums of earlier defaults, by version. Only images and charts have them.
+    earlier: by version, the checksums of an image's earlier defaults, or of a chart's earlier releases.
     """
 
     version: str

@@ -78,6 +78,16 @@ def test_a_pin_stays_in_its_series_and_remembers_the_earlier_image(upstream: Pat
     assert found["newest"]["metrics-server"]["7.0"] == "7.0.0"
 
 
+def test_a_chart_gets_the_checksums_of_its_earlier_releases(upstream: Path) -> None:
+    tag(upstream, "cilium/cilium", "v9.0.1")
+    write(upstream / "cilium-9.0.1.tgz", "chart")
+    versions = ("1.0.0", pin("cilium").number, "9.0.0-rc.1", "9.0.0", "9.0.1")
+    entries = {"cilium": [{"version": version, "digest": "aa"} for version in versions]}
+    write(upstream / "index.yaml", json.dumps({"entries": entries}))
+    known = {**pin("cilium").earlier, pin("cilium").version: pin("cilium").sha256}
+    assert updated(upstream)[0]["pins"]["cilium"]["earlier"] == {**known, "v9.0.0": "aa"}
+
+
 def test_the_check_names_what_is_behind_and_writes_nothing(upstream: Path, capsys: pytest.CaptureFixture[str]) -> None:
     before, series = release_data.TARGET.read_bytes(), pins.SOURCES["runc"].series
     tag(upstream, "opencontainers/runc", f"v{series}.99")
