@@ -23,6 +23,10 @@ options:
     description: Whether to look for packages.
     type: bool
     default: true
+  reboot:
+    description: Whether to check if the node needs a reboot.
+    type: bool
+    default: true
   keep:
     description: As O(kubeops.cluster.newest_packages#module:keep).
     type: list
@@ -68,7 +72,9 @@ def run(module: AnsibleModule) -> dict[str, Any]:
     if params["packages"]:
         with through(params["proxies"]):
             found = dict(pending.look(runner, params["keep"], params["keep_minor"]))
-    return {"changed": False, "reboot": reboot.reasons(runner), "swap": swap_after_reboot(), **found}
+    after_reboot = {"swap": swap_after_reboot(), "kernels": reboot.kernels(found["packages"])}
+    reasons = reboot.reasons(runner) if params["reboot"] else []
+    return {"changed": False, "reboot": reasons, **after_reboot, **found}
 
 
 def swap_after_reboot() -> list[str]:
@@ -82,6 +88,7 @@ def main() -> None:
     """Entry point."""
     options = {
         "packages": {"type": "bool", "default": True},
+        "reboot": {"type": "bool", "default": True},
         "keep": {"type": "list", "elements": "str", "default": []},
         "keep_minor": {"type": "list", "elements": "str", "default": []},
         "proxies": {"type": "dict", "default": {}},

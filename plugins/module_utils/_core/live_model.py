@@ -39,6 +39,7 @@ class ForRoles(TypedDict, total=False):
     own_autodetection: bool
     proxy_server: str
     networks: list[str]
+    cilium_version: str
     network_policies: bool
     service_subnets: list[str]
     nvidia_plugins: list[str]

@@ -7,18 +7,24 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
+from typing import TypedDict
 
 from .._core import files
 from .._core.errors import KubeopsError
 from .._core.runner import Runner
-from .._version.version import sort_key
+from .._version.version import numbers, sort_key
 
 # On Debian and Ubuntu, packages request a reboot with the first file, and add their name to the second.
 FLAG, FLAG_PACKAGES = "/run/reboot-required", "/run/reboot-required.pkgs"
 DPKG_STATUS = "/var/lib/dpkg/status"
 KERNEL = "vmlinuz-"
+# A package and its change. A Debian package has the kernel's version in its name, and an RPM package as its version.
+KERNEL_PACKAGE = re.compile(
+    r"(?:linux-image|proxmox-kernel)(?:-unsigned)?-(\d+\.\d+\S*) "
+    r"|kernel(?:-(?:ml|lt|uek|rt|64k))?(?:-core)? to (?:\d+:)?(\S+)"
+)
 TIMEOUT_SECONDS = 120.0
 # https://github.com/liske/needrestart/blob/master/README.batch.md
 NEEDRESTART = ("needrestart", "-b", "-k", "-w", "-l", "-r", "l")
@@ -33,6 +39,13 @@ SAYS = {
     "NEEDRESTART-SVC: haproxy.service": "needrestart: haproxy uses outdated libraries",
     "NEEDRESTART-SVC: keepalived.service": "needrestart: keepalived uses outdated libraries",
 }
+
+
+class Kernels(TypedDict):
+    """The kernel's release now, and after a reboot."""
+
+    running: str
+    next: str
 
 
 def reasons(runner: Runner) -> list[str]:
@@ -53,9 +66,24 @@ def _flagged() -> Iterator[str]:
         yield f"{FLAG}: {', '.join(packages)}" if packages else f"{FLAG} exists"
 
 
+def _installed() -> dict[str, float]:
+    return {path.name[len(KERNEL) :]: path.stat().st_ctime for path in Path("/boot").glob(f"{KERNEL}*")}
+
+
+def kernels(packages: Iterable[Mapping[str, str]]) -> Kernels:
+    """packages: the steps of a package update that is still to come."""
+    return {"running": os.uname().release, "next": newest_kernel(_installed(), packages)}
+
+
+def newest_kernel(installed: Iterable[str], packages: Iterable[Mapping[str, str]]) -> str:
+    """The kernel that boot loaders choose by default; empty if the node has none of its own (pure)."""
+    steps = (f"{step['target']} {step['reason']}" for step in packages if step["action"] != "remove")
+    coming = [found[1] or found[2] for found in map(KERNEL_PACKAGE.match, steps) if found]
+    return max([*installed, *coming], key=numbers, default="")
+
+
 def _newer_kernel() -> Iterator[str]:
-    installed = {path.name[len(KERNEL) :]: path.stat().st_ctime for path in Path("/boot").glob(f"{KERNEL}*")}
-    kernel = newer_kernel(os.uname().release, installed, started_at())
+    kernel = newer_kernel(os.uname().release, _installed(), started_at())
     if kernel:
         yield f"kernel {kernel} was installed since the last boot"
 

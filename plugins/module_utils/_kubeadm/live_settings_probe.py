@@ -20,7 +20,7 @@ from .._host.packages.repositories import of_apt
 from .._kube import api_object, kubeconfig, nvidia_plugin, static_pod
 from .._kube.api import admin, config_map_data, object_path
 from .._network import service_ranges
-from .._network.cni import bridge, calico, installed, policies, vxlan, windows_manifest
+from .._network.cni import bridge, calico, compatibility, installed, policies, vxlan, windows_manifest
 from .._version.version import minor_of
 from . import by_hand, cluster_configuration, generate, journal
 from .cluster_probe import STATIC_PODS, node_summary
@@ -85,6 +85,7 @@ def probe(runner: Runner, *, manual: bool = True) -> Probed:
         "runtime": RUNTIMES.get(node["runtime_version"].partition(":")[0], ""),
         "network": network(daemon_sets, node["ready"]),
         "networks": installed.networks(daemon_sets),
+        "cilium_version": next(iter(compatibility.cilium_versions(compatibility.installed(daemon_sets))), ""),
         "network_policies": enforced,
         "service_subnets": service_ranges.extra(ranges),
         "in_service": node["ready"] and (coredns is None or bool(coredns.get("status", {}).get("availableReplicas"))),

@@ -36,6 +36,14 @@
     per_host: {needed: __patch_nodes_needs, pending: __patch_nodes_pending}
   run_once: true
 
+- name: Refuse kernels on which Cilium exits
+  kubeops.cluster.role_plan:
+    function: upgrade/kernel.py:refuse_plan
+    inputs:
+      seen: {pod_networks: "{{ __plan_upgrade_seen.cluster.pod_networks | default([]) }}"}
+    per_host: {needed: __patch_nodes_needs, pending: __patch_nodes_pending}
+  run_once: true
+
 - name: Plan the patching
   ansible.builtin.include_role: {name: kubeops.cluster.plan_upgrade, tasks_from: work}
   vars:

@@ -88,8 +88,15 @@
         - name: Check whether the node needs a reboot
           kubeops.cluster.patch_facts:
             packages: false
+            reboot: "{{ __rolling_update_reboot_if_required | bool }}"
           register: __rolling_update_pending
-          when: __rolling_update_reboot_if_required | bool
+          when: __rolling_update_reboot_if_required | bool or (__rolling_update_reboot | bool and __rolling_update_cilium)
+
+        - name: Refuse to boot a kernel on which Cilium exits
+          kubeops.cluster.role_plan:
+            function: upgrade/kernel.py:refuse_node
+            inputs: {pending: "{{ __rolling_update_pending }}", seen: {pod_networks: "{{ __rolling_update_networks }}"}}
+          when: __rolling_update_reboots and __rolling_update_cilium
 
         - name: Hand over etcd leadership and the virtual address
           kubeops.cluster.node_step:

@@ -27,3 +27,26 @@
   kubeops.cluster.role_plan: {function: "upgrade/refused_plan.py:refuse"}
   run_once: true
   when: not plan_upgrade_result.allowed
+
+# The plan of patch_nodes has done this for the nodes that it changes.
+- name: Refuse kernels on which Cilium exits
+  when:
+    - __rolling_update_cilium and __rolling_update_operation != 'patch_nodes' and not __rolling_update_windows
+    - __rolling_update_os_packages | bool or __rolling_update_reboot | bool or __rolling_update_reboot_if_required | bool
+  any_errors_fatal: true
+  block:
+    - name: Find the kernel of the next boot
+      kubeops.cluster.patch_facts:
+        packages: "{{ __rolling_update_os_packages | bool }}"
+        reboot: false
+        keep: "{{ __rolling_update_options.keep }}"
+        keep_minor: "{{ __rolling_update_options.keep_minor }}"
+        proxies: "{{ __rolling_update_options.proxies }}"
+      vars:
+        __rolling_update_options: "{{ lookup('kubeops.cluster.module_options', 'upgrade/kernel.py:facts') }}"
+      register: __rolling_update_kernels
+
+    - name: Compare the kernel with Cilium's version
+      kubeops.cluster.role_plan:
+        function: upgrade/kernel.py:refuse_node
+        inputs: {pending: "{{ __rolling_update_kernels }}", seen: {pod_networks: "{{ __rolling_update_networks }}"}}

@@ -21,6 +21,8 @@ __rolling_update_version: >-
   {{ upgrade_cluster_hop.to or ansible_facts.kubeops_upgrade.binaries.kubelet | regex_replace('^v', '') }}
 __rolling_update_reboots: >-
   {{ __rolling_update_reboot | bool or __rolling_update_pending.reboot | default([]) | length > 0 }}
+__rolling_update_networks: "{{ __plan_upgrade_seen.cluster.pod_networks | default([]) }}"
+__rolling_update_cilium: "{{ 'Cilium' in __rolling_update_networks | map(attribute='name') }}"
 __rolling_update_windows: "{{ inventory_hostname in groups['windows_workers'] | default([]) }}"
 __rolling_update_node: "{{ kubeops_node_name | default(inventory_hostname | lower, true) }}"
 # Includes override these.

@@ -82,7 +82,7 @@ def inherited(no_proxy: str) -> dict[str, Any]:
         ({"python": {"other": "/usr/bin/python3.12"}}, "error set ansible_python_interpreter: /usr/bin/python3 "),
         ({"python": {"other": "/usr/bin/python3.12", "cryptography": "41.0.7"}}, ""),
         ({"python": {"other": ""}}, ""),
-        ({"kernel": "7.2.0-1-default"}, "error use Cilium 1.20.2"),
+        ({"kernel": "7.2.0-1-default"}, "error use Cilium 1.19."),
         ({"kernel": "7.1.8"}, ""),
     ],
 )

@@ -6,6 +6,8 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from tests.e2e.cluster import FULL_ONLY
 from tests.rehearsal import REHEARSED, STAND_IN, Rehearsal, role
 
@@ -107,3 +109,24 @@ def test_a_migration_finishes_a_half_changed_node_before_its_plan(tmp_path: Path
     ]
     assert [name for host, name, __ in steps if host == "w1"] == ["ping"]
     assert "minor version" not in run.stdout
+
+
+@FULL_ONLY
+@pytest.mark.parametrize(
+    ("operation", "cilium"),
+    [("patch_nodes", "v1.19.3"), ("upgrade_cluster", "v1.19.3"), ("upgrade_cluster", "v1.19.8")],
+)
+def test_no_node_is_drained_for_a_kernel_on_which_cilium_exits(tmp_path: Path, operation: str, cilium: str) -> None:
+    facts = {"ansible_facts": {"kubeops_upgrade": {**FACTS["ansible_facts"]["kubeops_upgrade"], "runtime": {}}}}
+    hop = PATCH_HOP if operation == "patch_nodes" else HOP
+    answers = planned(upgrade_plan=of_workers([["w1"]], hop), upgrade_node_facts=facts)
+    seen = answers["upgrade_cluster_facts"]
+    seen["cluster"] = {**seen.get("cluster", {}), "pod_networks": [{"name": "Cilium", "version": cilium}]}
+    answers["patch_facts"] = {"packages": [], "reboot": ["kernel"], "kernels": {"running": "7.1.8", "next": "7.2.0"}}
+    stage = Rehearsal(tmp_path, {"control_plane": ["cp1"], "workers": ["w1"]}, answers=answers, builtins=STAND_IN)
+    (tmp_path / "manifest.json").write_text("{}")
+    source = {"kubeops_package_source": "bundle", "kubeops_bundle": str(tmp_path)}
+    run = stage.run([role(operation)], kubeops_version="1.36.3", upgrade_cluster_reboot=True, **source)
+    refused = cilium == "v1.19.3"
+    assert (run.returncode != 0, "Cilium 1.19.3 exits" in run.stdout) == (refused, refused), run.stdout
+    assert ("node_drain" in {call.module for call in stage.calls}) != refused

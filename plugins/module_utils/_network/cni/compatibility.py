@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which Kubernetes versions the releases of Calico and Cilium are tested with (pure).
+"""Which Kubernetes versions the releases of Calico and Cilium are tested with, and on which kernels (pure).
 
 Checked on 2027-01-08 against each release's documentation.
 """
@@ -43,9 +43,13 @@ TESTED = {
 }
 # The patch release to advise for each release.
 PATCHES = {
-    "Calico": tuple(newest("calico", f"{major}.{minor}") for major, minor in TESTED["Calico"]),
-    "Cilium": ("1.14.6", "1.15.13", "1.16.19", "1.17.18", "1.18.14", "1.19.3", "1.20.2"),
+    name: tuple(newest(name.lower(), f"{major}.{minor}") for major, minor in releases)
+    for name, releases in TESTED.items()
 }
+# https://github.com/cilium/cilium/issues/48016: from this kernel on, the agent's probe of FnSetRetval is fatal. These
+# releases are the first without it (Cilium's pkg/datapath/linux/probes/probes.go). Older minor versions have no fix.
+CILIUM_KERNEL = (7, 2)
+CILIUM_FIXED = ("1.18.14", "1.19.8", "1.20.2")
 # Manifests, Helm charts and operators all use these container names, in any namespace and from any registry.
 AGENTS = {"calico-node": "Calico", "cilium-agent": "Cilium", "kube-flannel": "flannel", "weave": "Weave Net"}
 
@@ -60,14 +64,30 @@ class Move:
 
 
 def installed(pods: Iterable[Mapping[str, Any]]) -> list[dict[str, str]]:
-    """The name, image tag and namespace of each pod network. The tag is empty for an image that has only a digest."""
+    """The name, image tag and namespace of each pod network. The tag is empty for an image that has only a digest.
+
+    pods: Pods, or DaemonSets.
+    """
     found = {
         (AGENTS[container["name"]], _tag(container["image"]), pod["metadata"]["namespace"])
         for pod in pods
-        for container in pod["spec"]["containers"]
+        for container in pod["spec"].get("template", pod)["spec"]["containers"]
         if container.get("name") in AGENTS
     }
     return [{"name": name, "version": version, "namespace": namespace} for name, version, namespace in sorted(found)]
+
+
+def cilium_versions(networks: Iterable[Mapping[str, str]]) -> list[str]:
+    """Cilium's image tags among the results of installed, without a leading v. A rollout has two."""
+    return sorted({network["version"].removeprefix("v") for network in networks if network["name"] == "Cilium"})
+
+
+def cilium_needed(version: str, kernel: str) -> str:
+    """If this version's agent exits on the kernel, the release to upgrade to; otherwise empty."""
+    found = numbers(version)
+    fixed = next((release for release in CILIUM_FIXED if numbers(release)[:2] >= found[:2]), "")
+    exits = found[1:] and found < numbers(fixed) and numbers(kernel) >= CILIUM_KERNEL
+    return newest("cilium", fixed) if exits else ""
 
 
 def _tag(image: str) -> str:

@@ -12,9 +12,8 @@ from ....module_utils._core.finding import ERROR, WARNING, Finding, some
 from ....module_utils._core.ip import as_address
 from ....module_utils._kubeadm.made_with import MIGRATE
 from ....module_utils._kubeadm.state import ABSENT
-from ....module_utils._network.cni import policy_manifest
+from ....module_utils._network.cni import compatibility, policy_manifest
 from ....module_utils._operations.migration.network_model import SUPPORTED
-from ....module_utils._version.version import numbers
 from ..._inventory.model import networks_or_none
 from ..._inventory.schema import BY_NAME, EXTRA_SERVICE_SUBNETS
 from .model import Observed, Thresholds, section
@@ -22,12 +21,9 @@ from .targets import calico_uses_bgp
 
 if TYPE_CHECKING:
     from ....module_utils._core.live_model import NodeSubnets
-    from ....module_utils._core.node_model import Address, NodeFacts
+    from ....module_utils._core.node_model import Address
 
 BGP_PORT = 179
-# https://github.com/cilium/cilium/issues/48016: by minor version, the last patch that is known to exit on this kernel.
-CILIUM_KERNEL = (7, 2)
-CILIUM_BROKEN: dict[tuple[int, ...], tuple[int, ...]] = {(1, 19): (1, 19, 7), (1, 20): (1, 20, 1)}
 # TCP ports that the upstream manifests listen on in the host's network namespace. flanneld exits if its port is taken
 # (mustRunHealthz in flannel's main.go).
 HOST_PORTS = {
@@ -99,22 +95,20 @@ def service_subnets(observed: Observed, __: Thresholds) -> Iterator[Finding]:
         )
 
 
-def cilium_exits(version: str, facts: NodeFacts) -> bool:
-    """Whether this version's agent is known to exit at its start on the node."""
-    found = numbers(version.removeprefix("v"))
-    broken = found[:2] in CILIUM_BROKEN and found <= CILIUM_BROKEN[found[:2]]
-    return broken and numbers(str(facts.get("kernel") or "")) >= CILIUM_KERNEL
-
-
 def cilium_kernel(observed: Observed, __: Thresholds) -> Iterator[Finding]:
-    """A node that has joined gets a warning, so that playbooks can still repair it."""
+    """A node that has joined gets a warning, so that playbooks can still repair it.
+
+    A joining node gets the running version, whoever installed it, before the inventory's is rolled out.
+    """
     given = observed.inventory.value("kubeops_cilium") if observed.inventory.value("kubeops_cni") == "cilium" else None
-    version = str(given.get("version") or "") if isinstance(given, Mapping) else ""
+    version = observed.live_cilium or (str(given.get("version") or "") if isinstance(given, Mapping) else "")
     for host, facts in observed.nodes():
-        if cilium_exits(version, facts):
+        if needed := compatibility.cilium_needed(version, str(facts.get("kernel") or "")):
             level = ERROR if observed.state(host) == ABSENT else WARNING
             message = f"the agent of Cilium {version} exits on the kernel {facts['kernel']}"
-            fix = "use Cilium 1.20.2 or later, or a kernel older than 7.2"
+            fix = f"use Cilium {needed} or later, or a kernel older than 7.2"
+            if observed.live_cilium and level == ERROR:
+                fix += ". Upgrade Cilium before you add this host to the inventory"
             yield Finding("network.cilium_kernel", level, message, fix, (host,), "kubeops_cilium", version)
 
 

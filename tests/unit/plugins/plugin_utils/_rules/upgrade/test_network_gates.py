@@ -44,7 +44,7 @@ def test_pod_network(container: str, image: str, minor: int, status: str, words:
         ("Calico", "v3.26.1", 29, 32, {30: "3.29.7"}),
         ("Calico", "v3.28.0", 29, 36, {31: "3.29.7", 33: "3.31.7", 36: newest("calico", "3.32")}),
         ("Calico", "v3.29.1", 29, 32, {}),
-        ("Cilium", "v1.15.4", 29, 34, {30: "1.17.18", 33: "1.19.3"}),
+        ("Cilium", "v1.15.4", 29, 34, {30: "1.17.18", 33: newest("cilium", "1.19")}),
     ],
 )
 def test_moves(name: str, version: str, origin: int, target: int, expected: dict[int, str]) -> None:
@@ -62,7 +62,7 @@ def test_moves(name: str, version: str, origin: int, target: int, expected: dict
             ["v3.29.7/manifests/tigera-operator.yaml", "=30m", "typha --timeout=10m"],
         ),
         ("Calico", "v3.27.3", "kube-system", ["v3.29.7/manifests/calico.yaml", "upgrade.yaml", "calico-node"]),
-        ("Cilium", "v1.14.2", "kube-system", ["1.15.13", "1.16.19", "1.17.18"]),
+        ("Cilium", "v1.14.2", "kube-system", ["1.15.19", "1.16.19", "1.17.18"]),
     ],
 )
 def test_commands_of_a_move(name: str, version: str, namespace: str, expected: list[str]) -> None:
