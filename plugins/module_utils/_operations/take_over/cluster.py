@@ -118,9 +118,13 @@ def _plan_clients(request: Request) -> Plan:
             and plan.reads_services_endpoint(item)
             and api_object.annotation(item["spec"]["template"], ANNOTATION) != wanted.url
         ]
-    fix = f"remove {plan.HOST} and {plan.PORT} there, or set them to an address that does not depend on one node"
     refusals = [
-        Refused("take_over.fixed_endpoint", f"{_label(path)} connects to {place}, which would go away", "", fix)
+        Refused(
+            "take_over.fixed_endpoint",
+            f"{_label(path)} connects to {place}, which would go away",
+            "",
+            plan.endpoint_fix(item),
+        )
         for path, item in workloads.items()
         for place in plan.fixed_endpoints(item)
         if wanted.left(f"https://{place}")

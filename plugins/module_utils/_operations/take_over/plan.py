@@ -134,6 +134,17 @@ def fixed_endpoints(workload: Object) -> list[str]:
     return sorted({f"{env[HOST]}:{env[PORT]}" for env in found if env.get(HOST) and env.get(PORT)})
 
 
+def endpoint_fix(workload: Object) -> str:
+    """How to move it from an address that goes away. Without kube-proxy, Cilium cannot start without an address."""
+    if not workload["metadata"]["name"].startswith("cilium"):
+        return f"set {HOST} and {PORT} there to an address that does not depend on one node, or remove them"
+    return (
+        "set Cilium's k8sServiceHost to the address of a control plane node that is not the cluster's endpoint, and "
+        "after the take-over to the new endpoint, with k8sServicePort. With kubeops_cni: cilium, edit the values of "
+        f"kubeops_cilium and run create_cluster. Otherwise use the tool that installed it; a manifest has {HOST}"
+    )
+
+
 def is_kubesprays(deployment: Object) -> bool:
     """Whether Kubespray wrote this CoreDNS Deployment."""
     return bool((deployment["spec"]["template"]["metadata"].get("annotations") or {}).get("createdby") == "kubespray")
