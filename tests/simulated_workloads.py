@@ -31,8 +31,8 @@ POLL_SECONDS = 0.2
 class Workloads:
     """The simulation, and what it has done.
 
-    broken: new pods crash on these nodes, and stay in back-off. started: "DAEMONSET NODE" of every new pod, in order.
-    rolled: the same for the pods that a rolling update has replaced.
+    started: "DAEMONSET NODE" of every new pod, in order. rolled: the same for the pods that a rolling update has
+    replaced. broken: the same, or only a node, for new pods that crash and stay in back-off.
     """
 
     api: ApiClient
@@ -138,7 +138,8 @@ class Workloads:
         body = {"metadata": {**owned, "generateName": f"{name}-"}, "spec": spec}
         self.started.append(f"{name} {node}")
         pod = self.api.create(object_path("pods", "", item["metadata"]["namespace"]), body) or {}
-        status = {"containerStatuses": [{**container, **CRASHED}]} if node in self.broken else READY
+        crashes = {node, f"{name} {node}"} & self.broken
+        status = {"containerStatuses": [{**container, **CRASHED}]} if crashes else READY
         self._report(pod, "pods", "", status)
 
 

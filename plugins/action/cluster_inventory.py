@@ -22,6 +22,7 @@ from ..plugin_utils._inventory.kubespray import names as kubespray
 from ..plugin_utils._inventory.kubespray import table
 from ..plugin_utils._inventory.schema import BY_NAME, CONTROL_PLANE
 from ..plugin_utils._operations.adopt import (
+    cilium_release,
     fixed_settings,
     from_kubespray,
     inventory_files,
@@ -93,8 +94,9 @@ class ActionModule(ActionBase):
             why = {} if host else _nobody(answer["seen"], self._for_repair(nodes, dest, variables, vault))
             return several_lines.shown({**result, **answer, **why})
         theirs = {name: reader.of_host(name) for name in kubespray.control_planes(variables["groups"])}
+        cilium = cilium_release.observe(nodes) if answer["network"] == "cilium" else None
         return self._write(
-            {**result, "control_plane": host}, dest, lambda: self._files(answer, host, variables, theirs, vault)
+            {**result, "control_plane": host}, dest, lambda: self._files(answer, host, variables, theirs, vault, cilium)
         )
 
     def _for_repair(self, nodes: ControlPlanes, dest: Path, variables: Mapping[str, Any], vault: Vault) -> str:
@@ -143,6 +145,7 @@ class ActionModule(ActionBase):
         variables: Mapping[str, Any],
         theirs: Mapping[str, Any],
         vault: Vault,
+        cilium: cilium_release.Found | None,
     ) -> dict[str, str]:
         live_cluster.refuse_migration(answer["live"])
         hostvars = {name: variables["hostvars"][name] for name in variables["ansible_play_hosts"]}
@@ -151,6 +154,7 @@ class ActionModule(ActionBase):
         live = live_cluster.read(answer["live"], own, ())
         found = node_kubelets.added(adoption.adopted(answer, live, reached), answer, live.kubelet)
         found = node_runtimes.added(found, answer)
+        found = cilium_release.added(found, cilium) if cilium else found
         found = fixed_settings.accepted(node_flags.reviewed(from_kubespray.beside_cluster(found, theirs)))
         secrets = {
             text

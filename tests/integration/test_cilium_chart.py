@@ -6,23 +6,29 @@ tests/published_charts.py finds the charts.
 
 from __future__ import annotations
 
+import json
 import re
+import subprocess
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
+from urllib.parse import urlsplit
 
 import yaml
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube import daemon_set
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube.api import object_path
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.adopt import cilium_release
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.charts import cilium
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.api_session import Session
 
 from tests import bare_cluster, helm_chart, published_charts
 from tests.e2e.cluster import FULL_ONLY, REPO, PlaybookRun
 
 pytestmark = [FULL_ONLY, helm_chart.with_helm]
 NAMESPACE = "kube-system"
+CHECK = "cilium-pre-flight-check"
 AGENTS = ("cilium", "cilium-envoy")
 # The manual's example has the previous minor version.
 EXAMPLE = yaml.safe_load(
@@ -82,7 +88,7 @@ class Cilium:
 @contextmanager
 def running(directory: Path, nodes: Sequence[str], kube_proxy: bool) -> Iterator[Cilium]:
     bare_cluster.require_helm_4()
-    entries = ({**cilium.PUBLISHED, **EXAMPLE}, cilium.PUBLISHED)
+    entries = ({**cilium.PUBLISHED, **EXAMPLE, "sha256": cilium.DIGESTS[OLD]}, cilium.PUBLISHED)
     charts = {entry["version"]: published_charts.local(entry, directory) for entry in entries}
     with bare_cluster.running(directory, nodes) as cluster:
         yield Cilium(cluster, charts, kube_proxy)
@@ -124,7 +130,7 @@ def test_without_kube_proxy_on_one_node(tmp_path: Path) -> None:
         install(network)
         change_values(network)
         assert predict_upgrade(network).changed_tasks == network.run(NEW, CHANGED).changed_tasks
-        assert network.cluster.workloads.started == ["cilium cp1", "cilium-envoy cp1"]
+        assert network.cluster.workloads.started == [f"{CHECK} cp1", "cilium cp1", "cilium-envoy cp1"]
         network.assert_settled(NEW, CHANGED)
 
 
@@ -135,10 +141,10 @@ def test_with_kube_proxy_a_failing_node_and_a_limit(tmp_path: Path) -> None:
         change_values(network)
         predicted = predict_upgrade(network)
 
-        workloads.broken.add("w2")
+        workloads.broken.add("cilium w2")
         run = network.run(NEW, CHANGED, "--limit", "cp1,w2", fails=True)
         assert "the rollout of cilium stopped at node w2" in run.refusals, run.tail()
-        assert workloads.started == ["cilium w2"]
+        assert workloads.started == [*(f"{CHECK} {node}" for node in workloads.nodes), "cilium w2"]
 
         workloads.broken.clear()
         assert "cilium was not updated on w1" in network.run(NEW, CHANGED, "--limit", "cp1,w2").output
@@ -148,3 +154,23 @@ def test_with_kube_proxy_a_failing_node_and_a_limit(tmp_path: Path) -> None:
         assert network.run(NEW, CHANGED).changed_tasks == predicted.changed_tasks
         assert workloads.started == ["cilium w1", "cilium-envoy w1"]
         network.assert_settled(NEW, CHANGED)
+
+
+def test_a_release_like_kubesprays_is_adopted_and_upgraded(tmp_path: Path) -> None:
+    """Its template repeats the chart's image tags. Hubble's certificates differ in every rendering."""
+    tag = {"image": {"tag": f"v{OLD}"}}
+    theirs = {**tag, "operator": tag, "k8sServiceHost": "localhost", "k8sServicePort": "6443", "MTU": 0}
+    with running(tmp_path, ["cp1"], kube_proxy=False) as network:
+        api = tmp_path / "api"
+        install = ["helm", "install", "cilium", network.charts[OLD]["chart"], "--namespace", NAMESPACE, "--wait", "-f-"]
+        subprocess.run([*install, f"--kubeconfig={api}/kubeconfig"], input=json.dumps(theirs), text=True, check=True)
+        server = urlsplit(network.cluster.api.url)
+        found = cilium_release.in_cluster(Session(str(server.hostname), server.port or 0, api))
+        assert found.release and not found.edited
+        values = cilium_release.variable(found.chart, found.release, cilium.network_values("", []))["values"]
+
+        assert "would change" in network.run(OLD, {}, fails=True).refusals
+        assert not network.run(OLD, values).changed_tasks and len(network.revisions()) == 1
+        network.run(NEW, values)
+        network.assert_settled(NEW, values)
+        assert network.get("configmaps", "cilium-config")["data"]["ipam"] == "cluster-pool"

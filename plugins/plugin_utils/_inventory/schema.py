@@ -342,7 +342,7 @@ VARIABLES: tuple[Variable, ...] = (
         "kubeops_cilium",
         "dict",
         {},
-        "Settings of Cilium's Helm chart: C(values), and C(version) with C(sha256) to replace the pinned version.",
+        "Settings of Cilium's Helm chart: C(values) and C(version). Without C(version), a cluster keeps its own.",
         same=True,
         secret=True,
     ),

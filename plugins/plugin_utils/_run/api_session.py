@@ -52,6 +52,14 @@ class Session:
                 raise KubeopsError("the API server is unreachable", error.seen) from error
             raise
 
+    def items(self, path: str, fields: tuple[str, ...] = ()) -> list[dict[str, Any]]:
+        """Return the objects of a list. fields: what to keep of each."""
+        return self._client.items(path, fields)
+
+    def text(self, path: str) -> str:
+        """Return a document that is not an object, such as a log."""
+        return self._client.text(path)
+
     def kubeconfig(self) -> Path:
         """Write a kubeconfig for this session, and return its path."""
         cluster = {"server": self.url, "tls-server-name": SERVER_NAME, "certificate-authority": CA}

@@ -23,7 +23,3 @@ def test_examples_are_accepted(page: str) -> None:
         wanted = variables.get(addons.VARIABLE, [])
         assert sum(len(batch.names) for batch in addons.batches(wanted)) == len(wanted)
         assert cilium.chart(variables.get(cilium.VARIABLE), {}).sha256
-
-
-def test_the_manual_names_the_pinned_version_of_cilium() -> None:
-    assert f"Cilium {cilium.PUBLISHED['version']} " in (paths.ROOT / "docs/cilium.md").read_text()

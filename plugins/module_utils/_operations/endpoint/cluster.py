@@ -19,7 +19,7 @@ from .certificate import node_document
 
 PROXY_CONFIG = object_path("configmaps", "kube-proxy", "kube-system")
 PROXY = object_path("daemonsets", "kube-proxy", "kube-system", "apps/v1")
-CILIUM_PODS = object_path("pods", "", "kube-system") + "?labelSelector=k8s-app%3Dcilium"
+CILIUM_PODS = object_path("pods", "") + "?labelSelector=k8s-app%3Dcilium"
 PROXY_KEY = "kubeconfig.conf"
 # Set on the ConfigMap and on the pod template. The pods are replaced if the two differ.
 ANNOTATION = "kubeops.io/endpoint"

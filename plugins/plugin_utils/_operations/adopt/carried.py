@@ -18,7 +18,7 @@ import yaml
 from ....module_utils._core import paths
 from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import some
-from ....module_utils._core.mappings import merge
+from ....module_utils._core.mappings import Leaves, leaves, merge, nested
 from ....module_utils._host.runtime import mirrors
 from ....module_utils._network.load_balancer.model import LOOPBACK
 from ....module_utils._version.version import numbers
@@ -31,7 +31,6 @@ from . import carried_network
 from .from_kubespray import LOCAL_BALANCER
 
 Values = Mapping[str, Any]
-Leaves = dict[tuple[str, ...], Any]
 
 OVERRIDES, MIRRORS = "container_runtime_config_overrides", "kubeops_registry_mirrors"
 SYSCTLS, DRIVER = "node_prep_sysctls_extra", "kubeops_cgroup_driver"
@@ -143,28 +142,6 @@ def notes(seen: Seen) -> Iterator[str]:
         yield f"If all mirrors of {some(closed)} fail, containerd will try the registry itself."
 
 
-def leaves(document: Values, above: tuple[str, ...] = ()) -> Leaves:
-    """The values of nested mappings by their path."""
-    found: Leaves = {}
-    for key, value in document.items():
-        path = (*above, key)
-        if isinstance(value, Mapping):
-            found.update(leaves(value, path))
-        elif value is not None:
-            found[path] = value
-    return found
-
-
-def _nested(flat: Leaves) -> dict[str, Any]:
-    document: dict[str, Any] = {}
-    for (*parents, key), value in flat.items():
-        table = document
-        for parent in parents:
-            table = table.setdefault(parent, {})
-        table[key] = value
-    return document
-
-
 def agreed(by_host: Mapping[str, Leaves], decided: Values, variable: str, other_fix: str = "") -> Leaves:
     """The settings that all hosts have, without those that the variable decides. Raises Refusal if the hosts differ."""
     settled, first = leaves(decided), next(iter(by_host.values()))
@@ -196,7 +173,7 @@ def _kubelet(seen: Seen) -> dict[str, Any]:
         by_host, seen.value(KUBELET), KUBELET, ", and those for single nodes in kubeops_node_kubelet_config"
     )
     defaults = leaves({**KUBELET_DEFAULTS, "clusterDomain": seen.value("kubeops_dns_domain")})
-    config = _nested({path: value for path, value in fields.items() if value != defaults.get(path)})
+    config = nested({path: value for path, value in fields.items() if value != defaults.get(path)})
     if config.get("featureGates") == seen.value(FEATURE_GATES):
         del config["featureGates"]
     own = {
@@ -222,7 +199,7 @@ def _etcd(seen: Seen) -> dict[str, Any]:
     if not members:
         return {}
     by_host = {host: _etcd_flags(one["flags"]) for host, one in members.items()}
-    flags = _nested(agreed(by_host, seen.value(ETCD_FLAGS), ETCD_FLAGS))
+    flags = nested(agreed(by_host, seen.value(ETCD_FLAGS), ETCD_FLAGS))
     running = max((one["version"] for one in members.values()), key=numbers)
     names = sorted({name for one in members.values() for name in one["names"]} - {*seen.own_names, *LOCAL_NAMES})
     local = {
@@ -268,11 +245,11 @@ def _runtime(seen: Seen, driver: str) -> dict[str, Any]:
         _refuse_runtime(seen, host, found, driver)
     shared = {host: _runtime_fields(one["config"]) for host, one in runtimes.items() if host not in seen.own_overrides}
     fix = ", or give the hosts that differ their own complete value"
-    overrides = _nested(agreed(shared, seen.value(OVERRIDES), OVERRIDES, fix)) if shared else {}
+    overrides = nested(agreed(shared, seen.value(OVERRIDES), OVERRIDES, fix)) if shared else {}
     by_host = {host: _mirrors(one["registries"], seen.value(MIRRORS)) for host, one in runtimes.items()}
     return {
         OVERRIDES: merge(overrides, seen.value(OVERRIDES)),
-        MIRRORS: {**_nested(agreed(by_host, seen.value(MIRRORS), MIRRORS)), **seen.value(MIRRORS)},
+        MIRRORS: {**nested(agreed(by_host, seen.value(MIRRORS), MIRRORS)), **seen.value(MIRRORS)},
         **_sandbox(seen, next(iter(runtimes.values()))["config"]),
     }
 

@@ -15,11 +15,11 @@ import yaml
 
 from ....module_utils._core import files
 from ....module_utils._core.errors import KubeopsError, Refusal
+from ....module_utils._core.mappings import leaves
 from ....module_utils._core.plan import Plan, Step, named_diff
 from ..._inventory.live_settings import differences
 from ..._run import output_path
 from . import inventory_files
-from .carried import leaves
 
 HEADING = "# Set by take_over_cluster."
 # Ansible reads no file with this suffix.

@@ -54,7 +54,7 @@ def _pod_networks(kubernetes: str) -> dict[str, dict[str, str]]:
 def _charts(host: Host) -> Iterator[Chart]:
     manifests = [one.get("name") for one in host.get("bundle_manifests") or ()]
     if host.get("kubeops_cni") == cilium.NAME and not host.get("cni_manifest") and cilium.NAME not in manifests:
-        yield cilium.chart(host.get(cilium.VARIABLE), {})
+        yield cilium.without_cluster(host)
     entries = [one for one in host.get(addons.VARIABLE) or () if isinstance(one, Mapping) and "chart" in one]
     yield from (one.chart for one in addons.batches(entries) if one.chart and not one.absent)
 

@@ -5,28 +5,31 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
+from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
 from ....module_utils._core.errors import Refusal
-from ....module_utils._core.mappings import merge
+from ....module_utils._core.mappings import leaves, merge, without
 from ....module_utils._health.verify.model import UNINITIALIZED
+from ....module_utils._host.runtime import handlers
 from ....module_utils._kube import startup_taint
 from ....module_utils._version.pins import pin
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.model import networks_or_none, parse_endpoint
-from ..._rules.preflight.rules_cni import cilium_exits
-from ..._run.host import Host
+from ..._inventory.schema import NODE_RUNTIMES
+from ..._run.host import Host, unique
 from ..create import bundle_files
 from . import chart as charts
-from . import helm, release, source
+from . import cilium_values, helm, source
 from .chart import Chart
 from .release import Package, Release
 
-NAME, VARIABLE = "cilium", "kubeops_cilium"
-# The default of earlier releases. Its agent exits on new kernels, and its successor needs a kernel with BTF.
-PREVIOUS = "1.20.0"
+NAME, VARIABLE = "cilium", cilium_values.VARIABLE
+# Their pods have a kernel of their own, so Cilium cannot translate a Service's address at the socket (Cilium's
+# Documentation/network/kubernetes/kubeproxy-free.rst).
+SANDBOXES = ("runsc", "kata")
 _PIN = pin(NAME)
 DIGESTS = {tag.removeprefix("v"): digest for tag, digest in {**_PIN.earlier, _PIN.version: _PIN.sha256}.items()}
 PUBLISHED = {"chart": NAME, "repository": "https://helm.cilium.io", "version": _PIN.number, "sha256": _PIN.sha256}
@@ -59,34 +62,64 @@ def _offline(host: Host) -> bool:
     return bool(host.get("kubeops_package_source") == "bundle")
 
 
-def chart(given: Any, values: Mapping[str, Any], default: str = PUBLISHED["version"]) -> Chart:
-    """The pinned chart with these values, and the user's settings on top. default: the version, if they have none."""
+def chart(
+    given: Any, values: Mapping[str, Any], default: str = PUBLISHED["version"], base: Mapping[str, Any] = VALUES
+) -> Chart:
+    """The published chart with base, these values, and the user's settings, each on top of the one before.
+
+    default: the version, if the user has none.
+    """
     own = charts.plain(given or {})
-    fixed = sorted({"name", "namespace", "state"} & set(own)) if isinstance(own, dict) else []
-    if fixed or not isinstance(own, dict):
-        seen = f"it sets {', '.join(fixed)}" if fixed else "it is not a mapping"
-        raise Refusal(f"Invalid {VARIABLE}", seen, "set values, or version and sha256", rule="network.cilium")
+    if not isinstance(own, dict) or "state" in own:
+        seen = "it sets state" if isinstance(own, dict) else "it is not a mapping"
+        raise Refusal(f"Invalid {VARIABLE}", seen, "set values or version", rule="network.cilium")
     by_digest = (version for version, digest in DIGESTS.items() if digest in str(own.get("sha256")).lower())
     version = str(own.get("version") or next(by_digest, default))
-    published = {} if "chart" in own else {**PUBLISHED, "version": version, "sha256": DIGESTS.get(version)}
+    digest = DIGESTS.get(version.removeprefix("v"))
+    published = {} if "chart" in own else {**PUBLISHED, "version": version, "sha256": digest}
     if isinstance(own.get("values") or {}, dict):  # parse reports other types
-        own["values"] = merge(merge(VALUES, values), own.get("values") or {})
+        own["values"] = merge(merge(base, values), own.get("values") or {})
     return charts.parse({"name": NAME, "namespace": "kube-system", **published, **own}, VARIABLE)
+
+
+def without_cluster(host: Host) -> Chart:
+    """The inventory's chart, without the values that only a running cluster has."""
+    described = chart(host.get(VARIABLE), {})
+    return replace(described, values=without(described.values, cilium_values.kept(described.values)))
+
+
+def network_values(pod_subnet: Any, addons: Collection[str]) -> dict[str, Any]:
+    """The values that follow from kubeops_pod_subnet, which may be empty, and kubeops_addons."""
+    families = {network.version for network in networks_or_none(pod_subnet)}
+    enabled = {f"ipv{family}": {"enabled": family in families} for family in (4, 6) if families}
+    return {**enabled, "kubeProxyReplacement": "kube-proxy" not in addons}
+
+
+def _required_values(host: Host) -> dict[str, Any]:
+    """Without these, the cluster that the inventory describes would not work."""
+    values = network_values(host["kubeops_pod_subnet"], host.get("kubeops_addons", ["kube-proxy"]))
+    if values["kubeProxyReplacement"]:
+        # Without kube-proxy, the Service kubernetes works only after Cilium has started.
+        values.update(zip(cilium_values.ENDPOINT, _endpoint(host)))
+    given = chart(host.get(VARIABLE), values).values
+    at_sockets = (given["kubeProxyReplacement"], leaves(given).get(("socketLB", "enabled")))
+    if any(map(cilium_values.is_on, at_sockets)) and _has_sandboxes(host):
+        values["socketLB"] = {"hostNamespaceOnly": True}
+    return values
+
+
+def _has_sandboxes(host: Host) -> bool:
+    found: set[str] = set()
+    for name in unique(host.group("control_plane"), host.group("workers")):
+        with suppress(ValueError):  # preflight reports it
+            found.update(handler.name for handler in handlers.parse(host.hostvars[name].get(NODE_RUNTIMES)))
+    return not found.isdisjoint(SANDBOXES)
 
 
 def cluster_values(host: Host) -> dict[str, Any]:
     """The values that follow from the inventory."""
-    families = {network.version for network in networks_or_none(host["kubeops_pod_subnet"])}
-    replaces_proxy = "kube-proxy" not in host.get("kubeops_addons", ["kube-proxy"])
-    return {
-        "ipv4": {"enabled": 4 in families},
-        "ipv6": {"enabled": 6 in families},
-        # Two replicas never share a node, and workers may have any taint.
-        "operator": {"replicas": min(2, len(host.group("control_plane")))},
-        "kubeProxyReplacement": replaces_proxy,
-        # Without kube-proxy, the Service kubernetes works only after Cilium has started.
-        **(dict(zip(("k8sServiceHost", "k8sServicePort"), _endpoint(host))) if replaces_proxy else {}),
-    }
+    # Two replicas never share a node, and workers may have any taint.
+    return {**_required_values(host), "operator": {"replicas": min(2, len(host.group("control_plane")))}}
 
 
 def _endpoint(host: Host) -> tuple[str, int]:
@@ -104,17 +137,12 @@ def wanted(host: Host) -> dict[str, Any] | None:
 
 
 def default_version(host: Host, live: Release | None) -> str:
-    """A cluster, bundle or mirror that has the previous default keeps it, as long as all kernels can run it."""
-    nodes = (*host.group("control_plane"), *host.group("workers"))
-    upgraded = live and charts.numbers(live.version) > charts.numbers(PREVIOUS)
-    if upgraded or any(cilium_exits(PREVIOUS, host.node_of(name)) for name in nodes):
-        return PUBLISHED["version"]
+    """A running cluster keeps its version. A new one gets that of its bundle, or else the pinned one."""
+    if live:
+        return live.version
     files = bundle_files.manifest(host["kubeops_bundle"]).get("files", ()) if _offline(host) else ()
-    bundled = [version for version, digest in DIGESTS.items() if any(one.get("sha256") == digest for one in files)]
-    if len(bundled) == 1:
-        return bundled[0]
-    mirrored = chart(host.get(VARIABLE), {}).repository != PUBLISHED["repository"]
-    return PREVIOUS if mirrored or (live and live.version == PREVIOUS) else PUBLISHED["version"]
+    bundled = [version for version, digest in DIGESTS.items() if any(file.get("sha256") == digest for file in files)]
+    return max(bundled, key=charts.numbers, default=PUBLISHED["version"])
 
 
 def with_host_ports(described: Chart, live: Release | None) -> Chart:
@@ -123,43 +151,58 @@ def with_host_ports(described: Chart, live: Release | None) -> Chart:
     A release that was installed without it stays so, because the change restarts every agent.
     """
     own = described.values.get("cni") or {}
-    replaces_proxy = str(described.values.get("kubeProxyReplacement")).lower() == "true"
+    replaces_proxy = cilium_values.is_on(described.values.get("kubeProxyReplacement"))
     custom = not isinstance(own, dict) or any(key in own for key in ("chainingMode", "chainingTarget", "customConf"))
     if replaces_proxy or custom or (live and (live.values.get("cni") or {}).get("chainingMode") != "portmap"):
         return described
     return replace(described, values={**described.values, "cni": {**own, "chainingMode": "portmap"}})
 
 
+def describe(host: Host, live: Release | None, version: str) -> Chart:
+    """The chart with the values that the release should have at this version. live: the installed release.
+
+    A release that others installed gets this collection's defaults only with its next change, since they restart pods.
+    """
+    given, recorded = host.get(VARIABLE), cilium_values.compatibility(live, version)
+    if live and version == live.version:
+        bare = chart(given, _required_values(host), version, recorded)
+        if not cilium_values.differing(live, cilium_values.completed(bare.values, live)):
+            return replace(bare, values=live.values)
+    ipam = {"ipam": {"mode": cilium_values.ipam_mode(live, live.values)}} if live else {}
+    described = with_host_ports(chart(given, cluster_values(host), version, {**VALUES, **ipam, **recorded}), live)
+    return replace(described, values=cilium_values.completed(described.values, live))
+
+
+def _package(host: Host, default: str) -> Package:
+    located = chart(host.get(VARIABLE), {}, default)
+    helm.major()
+    return source.package(located, host["kubeops_bundle"], host.find, _offline(host))
+
+
 def load(host: Host, live: Release | None = None) -> tuple[Chart, Package]:
     """The inventory's chart, and its verified archive. live: the installed release."""
-    described = with_host_ports(chart(host.get(VARIABLE), cluster_values(host), default_version(host, live)), live)
-    helm.major()
-    return described, source.package(described, host["kubeops_bundle"], host.find, _offline(host))
+    package = _package(host, default_version(host, live))
+    return describe(host, live, package.version), package
 
 
 def validate(host: Host) -> None:
-    """Raise KubeopsError unless the controller can load and render the chart."""
-    if wanted(host) is not None:
-        version = str(host.get("kubeops_version") or "")
-        helm.template(*load(host), version, *helm.OPTIONAL_APIS)
+    """Raise KubeopsError unless the controller can load and render the chart.
+
+    Only the plan reads a running release, so the version comes from the agents' image, and secret values are missing.
+    """
+    if wanted(host) is None:
+        return
+    running, kubernetes = host.live.get("cilium_version") or "", str(host.get("kubeops_version") or "")
+    if NAME not in (host.live.get("networks") or ()):
+        helm.template(*load(host), kubernetes, *helm.OPTIONAL_APIS)
+    elif running in DIGESTS or names_version(host):
+        package = _package(host, running if running in DIGESTS else PUBLISHED["version"])
+        described = chart(host.get(VARIABLE), cluster_values(host), package.version)
+        if not cilium_values.kept(described.values):
+            helm.template(described, package, kubernetes, *helm.OPTIONAL_APIS)
 
 
-def refuse_unsafe(package: Package, force: bool, live: Release) -> None:
-    """Raise Refusal for a change that would interrupt the pod network."""
-    if release.REVISION not in live.labels and not force:
-        raise Refusal(
-            "Cilium was not installed by this collection, and its Helm release differs from the inventory",
-            f"revision {live.revision} has version {live.version}, and the inventory has {package.version}",
-            f"set kubeops_cni to none to leave it alone. To manage it, copy its version and values, including "
-            f"ipam.mode, into {VARIABLE}, and run with cni_force_conflicts=true, first with --check --diff",
-            rule="network.cilium_unmanaged",
-        )
-    # https://docs.cilium.io/en/stable/operations/upgrade/
-    old, new = charts.numbers(live.version), charts.numbers(package.version)
-    if old and new and (old[0] != new[0] or abs(old[1] - new[1]) > 1):
-        raise Refusal(
-            "Cilium can change only by one minor version at a time",
-            f"the cluster has {live.version}, and the inventory has {package.version}",
-            f"set version and sha256 in {VARIABLE} to each minor version in between, and run create_cluster",
-            rule="network.cilium_skew",
-        )
+def names_version(host: Host) -> bool:
+    """Whether the inventory decides the version."""
+    given = host.get(VARIABLE) or {}
+    return not isinstance(given, Mapping) or any(given.get(key) for key in ("version", "sha256", "chart"))

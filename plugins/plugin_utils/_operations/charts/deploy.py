@@ -43,6 +43,7 @@ class Options:
     """timeout: seconds to wait for pods. force: overwrite fields of other field managers.
 
     guard: raises a Refusal if the installed release must not be changed. wait: until the pods are ready.
+    trusts_others: a revision that others created needs no upgrade if its version and values match.
     """
 
     timeout: int
@@ -50,6 +51,7 @@ class Options:
     check_mode: bool = False
     guard: Callable[[Release], None] | None = None
     wait: bool = True
+    trusts_others: bool = False
 
 
 def ensure(planes: ControlPlanes, chart: Chart, package: Package | None, options: Options) -> Plan:
@@ -132,7 +134,7 @@ class Deployment:
         before = helm.objects(self._chart, live.manifest)
         reason = release.difference(chart, package, live)
         missing = [] if reason else list(self._missing(before))
-        if not reason and not missing and live.ours:
+        if not reason and not missing and (live.ours or self._options.trusts_others):
             return Plan()
         present, after = [one for one in before if one not in missing], self._render(package)
         diffs = diff.between(chart.release, present, after, self._redact)

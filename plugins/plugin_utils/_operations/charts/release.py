@@ -32,7 +32,7 @@ class Package:
 
 @dataclass(frozen=True)
 class Release:
-    """The newest revision of a release."""
+    """The newest revision of a release. values: those that were given. defaults: those of its chart."""
 
     revision: int
     status: str
@@ -41,6 +41,7 @@ class Release:
     labels: Mapping[str, str] = field(default_factory=dict)
     values: Mapping[str, Any] = field(default_factory=dict, repr=False)
     manifest: str = field(default="", repr=False)
+    defaults: Mapping[str, Any] = field(default_factory=dict, repr=False)
 
     @property
     def ours(self) -> bool:
@@ -65,6 +66,7 @@ def from_secret(secret: Mapping[str, Any]) -> Release:
         secret["metadata"]["labels"],
         stored.get("config") or {},
         stored.get("manifest") or "",
+        stored["chart"].get("values") or {},
     )
 
 

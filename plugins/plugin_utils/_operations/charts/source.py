@@ -79,8 +79,9 @@ def _locate(chart: Chart, bundle: Path, find: Find, offline: bool) -> tuple[Path
     if len(found) != 1:
         raise Refusal(
             f"The bundle {bundle} has {len(found)} matching charts for {chart.release}",
-            f"it contains these charts: {', '.join(one['name'] + ' ' + one['version'] for one in bundled) or 'none'}",
-            "run build_bundle with the same inventory, or correct chart, version and sha256",
+            f"{' '.join(filter(None, (chart.chart, chart.version)))} is needed, and it contains these charts: "
+            f"{', '.join(one['name'] + ' ' + one['version'] for one in bundled) or 'none'}",
+            "set version, check chart and sha256, and run build_bundle with the same inventory",
             rule="addons.bundle",
         )
     return bundle / found[0]["path"], found[0]["sha256"]

@@ -146,7 +146,7 @@ def replace_agents_of(control_planes: ControlPlanes, host: Host, options: Mappin
     """Replace the pods of DaemonSets that helm has changed. Returns None if --limit left out some nodes."""
     found = _call(control_planes, "network_rollout", {**options, "step": "outdated"})["rollout"]
     rollout = Rollout.of(control_planes, host, found)
-    if not replace_agents(rollout, found):
+    if not replace_agents(rollout, {**found, "implements_services": True}):
         return None
     _call(control_planes, "network_rollout", {**options, "step": "finish"})
     return rollout
@@ -188,7 +188,8 @@ def _replace_agent(rollout: Rollout, found: Mapping[str, Any], node: str) -> Non
     for pod in rollout.in_cluster("network_rollout", step="agent", image=rollout.image, name=last, **agent)["pods"]:
         rollout.pods[node] = pod
         pods = [pod, *neighbours(node, rollout.pods.values(), PEERS)]
-        rollout.on_node(node, "node_verify", node_name=node, pods=pods, pod_to_pod=True)
+        paths = {"paths": {"services": rollout.services}} if found.get("implements_services") else {}
+        rollout.on_node(node, "node_verify", node_name=node, pods=pods, pod_to_pod=True, **paths)
     Display().display(f"{node}: {found['name']} was updated")
 
 

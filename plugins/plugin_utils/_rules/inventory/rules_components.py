@@ -21,6 +21,7 @@ from ..._inventory.model import Inventory, Surroundings, as_int, networks_or_non
 from ..._inventory.schema import NODE_KUBELET
 from ..._inventory.suggestions import NODE_PREFIX
 from . import kubelet_fields, old_gates
+from .rules_network import may_have_own_pools
 from .rules_overlays import is_older
 
 FLAGS = {
@@ -99,8 +100,7 @@ def eviction(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
 def max_pods(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     """The scheduler does not count addresses, so further pods are placed on the node and never start."""
     flags, pods = inventory.mapping(CONTROLLER_MANAGER), as_int(_kubelet(inventory).get("maxPods"), 110)
-    own_pools = "ipam" in str(inventory.value("kubeops_cilium")) and inventory.value("kubeops_cni") == "cilium"
-    if inventory.value("kubeops_cni") not in FROM_POD_CIDR or own_pools:
+    if inventory.value("kubeops_cni") not in FROM_POD_CIDR or may_have_own_pools(inventory):
         return
     for network in networks_or_none(inventory.value("kubeops_pod_subnet")):
         flag = f"node-cidr-mask-size-ipv{network.version}"

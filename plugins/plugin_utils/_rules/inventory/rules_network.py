@@ -12,6 +12,7 @@ from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import ERROR, WARNING, Finding, shown
 from ....module_utils._core.forms import bare_host, host_and_port, is_dns_name
 from ....module_utils._core.ip import as_address
+from ....module_utils._core.mappings import leaves
 from ....module_utils._host.firewall import model as firewall
 from ....module_utils._network.load_balancer.model import LOOPBACK
 from ..._inventory import suggestions
@@ -38,12 +39,20 @@ SERVICE_BITS = 20
 NODE_BITS = 16
 
 
+def may_have_own_pools(inventory: Inventory) -> bool:
+    """Whether the pod network is unmanaged, or a Cilium that does not take its addresses from the Nodes' pod CIDRs."""
+    given = inventory.value("kubeops_cilium")
+    mode = leaves(given).get(("values", "ipam", "mode")) if isinstance(given, Mapping) else None
+    plugin = inventory.value("kubeops_cni")
+    return bool(plugin == "none" or (plugin == "cilium" and mode not in (None, "kubernetes")))
+
+
 def subnets_valid(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     """CIDRs without host bits, and at most one of each IP family."""
     for variable in SUBNETS:
         value = inventory.value(variable)
-        if variable == "kubeops_pod_subnet" and not value and inventory.value("kubeops_cni") == "none":
-            continue  # an unmanaged pod network may have its own IP address management
+        if variable == "kubeops_pod_subnet" and not value and may_have_own_pools(inventory):
+            continue
         try:
             networks = as_networks(value)
         except ValueError as error:

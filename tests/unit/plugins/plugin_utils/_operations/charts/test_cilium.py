@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import base64
 import json
 from pathlib import Path
 from typing import Any
@@ -10,14 +11,20 @@ from typing import Any
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.plan import Plan, Step
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.adopt import cilium_release
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.charts import (
     bundle,
     cilium,
+    cilium_guard,
+    cilium_preflight,
     cilium_rollout,
+    cilium_values,
+    helm,
     release,
 )
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.charts.cilium_guard import Change
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create import cluster
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.observed import stamped
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 
 from tests.role_variables import host
 
@@ -49,33 +56,153 @@ def test_without_kube_proxy_the_agent_gets_the_endpoint(given: dict[str, Any], s
     assert (values["kubeProxyReplacement"], values["k8sServiceHost"], values["k8sServicePort"]) == (True, *server)
 
 
-OLD, *__, NEW = cilium.DIGESTS
+OLD, NEW = "1.19.12", cilium.PUBLISHED["version"]
 PORTMAP = {"cni": {"chainingMode": "portmap"}}
+OURS = {release.REVISION: "1"}
+# From the chart's values.yaml.
+DEFAULTS = {
+    "ipam": {"mode": "cluster-pool"}, "ipv4": {"enabled": True}, "ipv6": {"enabled": False}, "k8sServiceHost": "",
+    "k8sServicePort": "", "kubeProxyReplacement": "false", "rollOutCiliumPods": False, "image": {"tag": f"v{OLD}"},
+}  # fmt: skip
+
+
+def running(values: dict[str, Any], labels: dict[str, str] | None = None, version: str = OLD) -> release.Release:
+    return release.Release(1, "deployed", "cilium", version, labels or {}, values, defaults=DEFAULTS)
 
 
 @pytest.mark.parametrize(
-    ("installed", "bundled", "kernel", "given", "expected"),
+    ("installed", "bundled", "given", "expected"),
     [
-        ("", [], "6.8.0", {}, NEW),
-        (OLD, [], "7.1.8", {}, OLD),
-        (OLD, [], "7.2.0-1-default", {}, NEW),
-        ("", [OLD], "6.8.0", {}, OLD),
-        (OLD, [NEW], "6.8.0", {}, NEW),
-        (NEW, [OLD], "6.8.0", {}, NEW),
-        ("", [], "6.8.0", {"repository": "https://mirror.example.com"}, OLD),
-        ("", [], "6.8.0", {"sha256": cilium.DIGESTS[OLD]}, OLD),
-        (OLD, [], "6.8.0", {"version": NEW}, NEW),
+        ("", [], {}, NEW),
+        (OLD, [], {}, OLD),
+        ("", [OLD], {}, OLD),
+        (OLD, [NEW], {}, OLD),
+        (NEW, [OLD], {}, NEW),
+        ("", [], {"sha256": cilium.DIGESTS[OLD]}, OLD),
+        (OLD, [], {"version": NEW}, NEW),
     ],
 )
-def test_the_version(
-    tmp_path: Path, installed: str, bundled: list[str], kernel: str, given: Any, expected: str
-) -> None:
-    (tmp_path / "manifest.json").write_text(json.dumps({"files": [{"sha256": cilium.DIGESTS[one]} for one in bundled]}))
-    source = {"kubeops_package_source": "bundle" if bundled else "repository", "kubeops_bundle": str(tmp_path)}
-    node = host("cni", kubeops_cilium=given, ansible_facts={"kubeops_node": stamped({"kernel": kernel})}, **source)
-    live = release.Release(1, "deployed", "cilium", installed) if installed else None
-    chart = cilium.chart(given, {}, cilium.default_version(node, live))
+def test_the_version(tmp_path: Path, installed: str, bundled: list[str], given: Any, expected: str) -> None:
+    files = [{"sha256": cilium.DIGESTS[version]} for version in bundled]
+    (tmp_path / "manifest.json").write_text(json.dumps({"files": files}))
+    node = host("cni", kubeops_package_source="bundle" if bundled else "repository", kubeops_bundle=str(tmp_path))
+    chart = cilium.chart(given, {}, cilium.default_version(node, running({}, version=installed) if installed else None))
     assert (chart.version, chart.sha256) == (expected, cilium.DIGESTS[expected])
+
+
+@pytest.mark.parametrize(
+    ("installed", "recorded", "given", "expected"),
+    [
+        (OLD, {}, {}, "1.19"),
+        (OLD, {"upgradeCompatibility": "1.17"}, {}, "1.17"),
+        (NEW, {"upgradeCompatibility": "1.19"}, {}, "1.19"),
+        ("1.20.0", {}, {}, None),
+        (OLD, {}, {"upgradeCompatibility": "1.15"}, "1.15"),
+    ],
+)
+def test_the_first_version_is_kept(installed: str, recorded: Any, given: Any, expected: str | None) -> None:
+    chart = cilium.describe(host("cni", kubeops_cilium={"values": given}), running(recorded, OURS, installed), NEW)
+    assert chart.values.get("upgradeCompatibility") == expected
+
+
+@pytest.mark.parametrize(
+    ("runtimes", "addons", "given", "expected"),
+    [
+        (["crun", "runsc"], [], {}, True),
+        ([{"name": "kata"}], ["kube-proxy"], {"kubeProxyReplacement": "true"}, True),
+        (["runsc"], ["kube-proxy"], {}, None),
+        (["crun"], [], {}, None),
+    ],
+)
+def test_sandboxed_pods_reach_services(runtimes: Any, addons: Any, given: Any, expected: bool | None) -> None:
+    node = host("cni", kubeops_node_runtimes=runtimes, kubeops_addons=addons, kubeops_cilium={"values": given})
+    assert cilium.describe(node, None, NEW).values.get("socketLB", {}).get("hostNamespaceOnly") is expected
+
+
+@pytest.mark.parametrize("subnet", ["", "10.0.0.0/16", "10.0.0.0/16,fd00::/56"])
+@pytest.mark.parametrize("addons", [[], ["kube-proxy"]])
+@pytest.mark.parametrize(
+    "values",
+    [
+        {},
+        {"image": {"tag": f"v{OLD}"}, "k8sServiceHost": "localhost", "k8sServicePort": "6443", "extraConfig": {}},
+        {"kubeProxyReplacement": True, "ipam": {"mode": "kubernetes"}, "tls": {"ca": {"key": "c2VjcmV0"}}},
+    ],
+)
+def test_an_adopted_release_stays_until_it_is_changed(values: Any, addons: list[str], subnet: str) -> None:
+    live = running(values)
+    entry = cilium_release.variable(cilium.chart({}, {}), live, cilium.network_values(subnet, addons))
+    assert "c2VjcmV0" not in json.dumps(entry) and "image" not in entry["values"]
+    node = host("cni", kubeops_cilium=entry, kubeops_pod_subnet=subnet, kubeops_addons=addons)
+    assert cilium.describe(node, live, OLD).values == values
+    assert cilium.describe(node, running(values, OURS), OLD).values == values, "also after a repair"
+
+    upgraded = cilium.describe(node, live, NEW).values
+    assert upgraded["rollOutCiliumPods"] and upgraded.get("tls") == values.get("tls")
+    changed = {path[0] for path in cilium_values.differing(live, upgraded)}
+    assert changed == {"rollOutCiliumPods", "updateStrategy", "envoy", "operator", "upgradeCompatibility"}
+    cilium_guard.refuse_unsafe(cilium_guard.Change(NEW, upgraded, entry["values"]), live)
+
+
+def test_a_bundle_without_the_running_version_is_refused_before_any_change(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(helm, "major", lambda: 4)
+    monkeypatch.setattr(Host, "live", {"networks": ["cilium"], "cilium_version": OLD})
+    files = [{"kind": "chart", "name": "cilium", "version": NEW, "sha256": cilium.DIGESTS[NEW]}]
+    (tmp_path / "manifest.json").write_text(json.dumps({"files": files}))
+    with pytest.raises(Refusal, match=f"cilium {OLD} is needed"):
+        cilium.validate(
+            host("cni", kubeops_cni="cilium", kubeops_package_source="bundle", kubeops_bundle=str(tmp_path))
+        )
+
+
+def test_a_new_cluster_needs_the_secret_values() -> None:
+    node = host("cni", kubeops_cilium={"values": {"tls": {"ca": {"key": cilium_values.KEPT}}}})
+    assert "tls" not in cilium.without_cluster(node).values
+    with pytest.raises(Refusal, match=r"tls\.ca\.key"):
+        cilium.describe(node, None, NEW)
+
+
+@pytest.mark.parametrize(
+    ("path", "value", "secret"),
+    [
+        ("azure.clientSecret", "abc", True),
+        ("hubble.tls.server.key", "abc", True),
+        ("clustermesh.config.clusters", [{"name": "other", "tls": {"key": "abc"}}], True),
+        ("operator.extraEnv", [{"name": "DSN", "value": "abc"}], True),
+        ("extraContainers", [{"name": "sidecar", "env": [{"name": "DSN", "value": "abc"}]}], True),
+        ("extraArgs", ["--kvstore-token=abc"], True),
+        ("extraConfig.kvstore-opt", '{"password": "abc"}', True),
+        ("etcd.endpoints", ["https://user:abc@etcd:2379"], True),
+        ("anything", base64.b64encode(b"-----BEGIN EC PRIVATE KEY-----").decode(), True),
+        ("operator.extraEnv", [{"name": "DSN", "valueFrom": {"fieldRef": {"fieldPath": "spec.nodeName"}}}], False),
+        ("operator.tolerations", [{"key": "dedicated", "operator": "Exists"}], False),
+        ("encryption.ipsec.secretName", "cilium-ipsec-keys", False),
+        ("imagePullSecrets", [{"name": "registry"}], False),
+        ("tls.secretSync.enabled", True, False),
+        ("ipam.mode", "cluster-pool", False),
+    ],
+)
+def test_secret_values(path: str, value: Any, secret: bool) -> None:
+    assert cilium_release.is_secret(tuple(path.split(".")), value) is secret
+
+
+def test_the_validators_log_names_the_policies() -> None:
+    log = (
+        'level=info msg="Validation OK!" type=CiliumNetworkPolicy name=default/web\n'
+        'level=error msg="Unexpected validation error" error="unknown \\"a\\"" '
+        "type=CiliumNetworkPolicy name=default/old\n"
+    )
+    assert cilium_preflight.invalid_policies(log) == ['CiliumNetworkPolicy default/old (unknown "a")']
+
+
+def test_the_check_gets_the_images_and_the_endpoint_but_no_feature() -> None:
+    image, endpoint = {"repository": "mirror/cilium"}, {"k8sServiceHost": "127.0.0.1", "k8sServicePort": 8443}
+    main = {**endpoint, "image": image, "envoy": {"image": image}, "hubble": {"relay": {"enabled": True}}}
+    values = cilium_preflight.values({**main, "preflight": {"validateCNPs": False}}, [])
+    preflight = {"image": image, "envoy": {"image": image}, "validateCNPs": False, "enabled": True}
+    assert values == {**endpoint, "preflight": preflight, "agent": False, "operator": {"enabled": False}}
 
 
 @pytest.mark.parametrize(
@@ -98,29 +225,43 @@ def test_host_ports(given: Any, installed: Any, mode: str | None) -> None:
 def test_the_users_settings_win() -> None:
     chart = cilium.chart({"values": {"operator": {"replicas": 3}}}, {"operator": {"replicas": 1}})
     assert (chart.values["operator"]["replicas"], chart.values["operator"]["rollOutPods"]) == (3, True)
-    assert chart.sha256 and not cilium.chart({"version": "1.19.6"}, {}).sha256
+    assert chart.sha256 and not cilium.chart({"version": "1.19.999"}, {}).sha256
     assert cilium.chart({"repository": "https://mirror.example.com"}, {}).sha256 == chart.sha256
     assert not cilium.chart({"chart": "/srv/cilium.tgz"}, {}).remote
     with pytest.raises(Refusal, match="it sets state"):
         cilium.chart({"state": "absent"}, {})
 
 
+TAG = {"image": {"tag": "v1.19.3"}}
+
+
 @pytest.mark.parametrize(
-    ("version", "labels", "force", "rule"),
+    ("live", "change", "rule"),
     [
-        ("1.19.6", {release.REVISION: "1"}, False, ""),
-        ("1.18.4", {release.REVISION: "1"}, True, "network.cilium_skew"),
-        ("1.20.0", {}, False, "network.cilium_unmanaged"),
-        ("1.20.0", {}, True, ""),
+        (running({"debug": {"enabled": True}}, OURS), Change(NEW, {}, agents=[OLD], kernels={"w1": "7.2.0"}), ""),
+        (running({}, OURS, "1.18.4"), Change(NEW, {}, force=True), "skew"),
+        (running({}, OURS), Change(NEW, {}, agents=["1.18.4", OLD]), "skew"),
+        (running({}, OURS), Change("1.18.4", {}, agents=["1.18.4", OLD]), ""),
+        (running({"debug": {"enabled": True}}), Change(OLD, {}), "unmanaged"),
+        (running({"debug": {"enabled": True}}), Change(OLD, {}, force=True), ""),
+        (running({"kubeProxyReplacement": True}), Change(OLD, {"kubeProxyReplacement": False}), "unmanaged"),
+        (running({"k8sServiceHost": "localhost"}), Change(OLD, {"k8sServiceHost": "127.0.0.1"}, TAG), ""),
+        (running({"debug": {"enabled": True}}), Change(OLD, TAG, TAG), "unmanaged"),
+        (running({}), Change(OLD, {"kubeProxyReplacement": True}), "unmanaged"),
+        (running({}, OURS), Change(OLD, {"ipam": {"mode": "kubernetes"}}), "ipam"),
+        (running({}, OURS, NEW), Change(NEW, {}, agents=[OLD, NEW], chosen=False), "skew"),
+        (running({}, OURS, NEW), Change(NEW, {}, agents=[OLD, NEW]), ""),
+        (running(TAG, OURS), Change(NEW, TAG), "images"),
+        (running({}, OURS), Change("1.20.1", {}, kernels={"w1": "7.2.0"}), "kernel"),
     ],
 )
-def test_unsafe_changes(version: str, labels: dict[str, str], force: bool, rule: str) -> None:
-    live, refused = release.Release(1, "deployed", "cilium", version, labels), ""
+def test_unsafe_changes(live: release.Release, change: Change, rule: str) -> None:
+    refused = ""
     try:
-        cilium.refuse_unsafe(release.Package(Path(), "cilium", "1.20.0", ""), force, live)
+        cilium_guard.refuse_unsafe(change, live)
     except Refusal as refusal:
         refused = refusal.rule
-    assert refused == rule
+    assert refused.removeprefix("network.cilium_") == rule
 
 
 @pytest.mark.parametrize(
