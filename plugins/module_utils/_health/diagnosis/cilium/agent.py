@@ -74,7 +74,7 @@ def _server(runtime: cri.Client) -> Peer | None:
     ]
     variables = dict(entry.partition("=")[::2] for entry in runtime.process(own[-1].id)[1]) if own else {}
     address, port = variables.get(HOST_VARIABLE), variables.get(PORT_VARIABLE, "")
-    if not (address and port.isdigit()):
+    if "KUBECONFIG" in variables or not (address and port.isdigit()):
         return None
     peer = {"host": "the API server", "address": address, "ports": [{"port": port}]}
     return cast("Peer", probe_reachability([peer], [], [], SECONDS)["peers"][0])

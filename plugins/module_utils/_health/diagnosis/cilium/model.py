@@ -41,6 +41,7 @@ class Setting(TypedDict):
     """A key that was changed. value, before: None if it is or was not set.
 
     origin: what has changed it. node_config: the name of its CiliumNodeConfig; empty if it is in the ConfigMap.
+    nodes: those that the CiliumNodeConfig selects.
     """
 
     key: str
@@ -48,6 +49,7 @@ class Setting(TypedDict):
     before: str | None
     origin: str
     node_config: str
+    nodes: list[str]
 
 
 class ApiAddress(TypedDict):
@@ -109,6 +111,9 @@ class Objects(TypedDict, total=False):
     """Cilium's API objects; empty without its DaemonSet. operator: None without its Deployment.
 
     Only while an agent is not ready: settings, api_addresses by KIND/NAME, and the operator's pool_errors by Node.
+    accepted: an agent that has started since the ConfigMap's last change is ready.
+    ignores_address: the agents find the API by a list of URLs or a kubeconfig, and not by their variables.
+    filters_dns: a policy limits the names that pods may resolve.
     """
 
     operator: Operator | None
@@ -116,3 +121,6 @@ class Objects(TypedDict, total=False):
     settings: list[Setting]
     api_addresses: dict[str, ApiAddress]
     pool_errors: dict[str, str]
+    accepted: bool
+    ignores_address: bool
+    filters_dns: bool

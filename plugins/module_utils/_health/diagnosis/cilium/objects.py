@@ -13,9 +13,12 @@ from typing import Any
 from ...._core import simple_yaml
 from ...._kube import helm_secret
 from ...._kube.api import ApiClient, object_path
+from ...._kube.drain.model import selected
 from ...._kubeadm.addons import APPS
 from ...job import sample
 from ...job.sample import Item
+from ...system_objects.addon_probe import ACTIVE
+from ...verify.model import pod_condition
 from ...verify.targets import CILIUM_GROUP
 from .. import redaction
 from . import policies
@@ -51,14 +54,22 @@ def collect(api: ApiClient) -> Objects:
             "replicas": operator["spec"].get("replicas", 1),
             "ready": operator["status"].get("readyReplicas", 0),
         }
-    if written := read_policies(api):
+    config_map = api.get(object_path("configmaps", CONFIG_MAP, NAMESPACE)) or {"metadata": {}}
+    config = config_map.get("data") or {}
+    enforced = config.get("enable-policy") != "never" and config.get("policy-audit-mode") != "true"
+    if enforced and (written := read_policies(api)):
+        found["filters_dns"] = any(map(policies.filters_dns, written))
         ordinary = api.items(object_path("networkpolicies", "", group="networking.k8s.io/v1"))
         namespaces = api.items(object_path("namespaces", ""))
         found["blocks"] = policies.blocks(written, ordinary, sample.running(api), namespaces)
     if agents["status"].get("numberUnavailable"):
         workloads = {f"daemonset/{AGENT}": agents, f"deployment/{OPERATOR}": operator}
         found["api_addresses"] = {name: api_address(item) for name, item in workloads.items() if item}
-        found["settings"] = [setting for setting in _settings(api) if not redaction.SECRET_NAME.search(setting["key"])]
+        found["settings"] = [
+            setting for setting in _settings(api, config_map) if not redaction.SECRET_NAME.search(setting["key"])
+        ]
+        found["accepted"] = accepted(config_map, api.items(f"{object_path('pods', '', NAMESPACE)}?{ACTIVE}"))
+        found["ignores_address"] = bool(config.get("k8s-api-server-urls") or config.get("k8s-kubeconfig-path"))
         found["pool_errors"] = dict(_pool_errors(api))
     return found
 
@@ -93,14 +104,23 @@ def api_address(workload: Item) -> ApiAddress:
     }
 
 
-def _settings(api: ApiClient) -> Iterator[Setting]:
-    """A CiliumNodeConfig outranks the ConfigMap, so its keys come first."""
+def accepted(config_map: Item, pods: Iterable[Item]) -> bool:
+    """Whether an agent works with the present settings, which it reads when its pod starts (pure)."""
+    changed = max((entry.get("time", "") for entry in config_map["metadata"].get("managedFields", ())), default="")
+    agents = (pod for pod in pods if (pod["metadata"].get("labels") or {}).get("k8s-app") == AGENT)
+    return any(pod_condition(pod).ready and pod["status"].get("startTime", "") > changed for pod in agents)
+
+
+def _settings(api: ApiClient, config_map: Item) -> Iterator[Setting]:
+    """A CiliumNodeConfig outranks the ConfigMap, so its keys come first. Without a selector, it is for no node."""
     for item in api.items(object_path("ciliumnodeconfigs", "", NAMESPACE, CILIUM_GROUP)):
-        name = item["metadata"]["name"]
+        name, selector = item["metadata"]["name"], item["spec"].get("nodeSelector")
+        known = (node["metadata"] for node in api.items(object_path("nodes", "")) if selector is not None)
+        nodes = [node["name"] for node in known if selected(selector, node.get("labels") or {})]
         for key, value in (item["spec"].get("defaults") or {}).items():
-            yield Setting(key=key, value=value, before=None, origin=f"the CiliumNodeConfig {name}", node_config=name)
-    if live := api.get(object_path("configmaps", CONFIG_MAP, NAMESPACE)):
-        yield from changes(live.get("data") or {}, _installed(api, live["metadata"].get("annotations") or {}))
+            origin = f"the CiliumNodeConfig {name}"
+            yield Setting(key=key, value=value, before=None, origin=origin, node_config=name, nodes=nodes)
+    yield from changes(config_map.get("data") or {}, _installed(api, config_map["metadata"].get("annotations") or {}))
 
 
 def _installed(api: ApiClient, annotations: Mapping[str, str]) -> Iterator[tuple[str, Mapping[str, str]]]:
@@ -133,7 +153,7 @@ def changes(live: Mapping[str, str], installed: Iterable[tuple[str, Mapping[str,
         keys = {key for key in (*newer, *older) if (newer.get(key) or "").strip() != (older.get(key) or "").strip()}
         for key in sorted(keys - edited):
             by = origin or f"an edit after {older_origin}"
-            yield Setting(key=key, value=newer.get(key), before=older.get(key), origin=by, node_config="")
+            yield Setting(key=key, value=newer.get(key), before=older.get(key), origin=by, node_config="", nodes=[])
         if keys and origin:
             return
         origin, newer, edited = older_origin, older, edited | keys

@@ -159,6 +159,14 @@ def _specs(item: Item) -> list[Item]:
     return list(filter(None, (item.get("spec"), *(item.get("specs") or ()))))
 
 
+def filters_dns(item: Item) -> bool:
+    """Whether the policy has a rule for DNS at layer 7."""
+    groups = (
+        group for spec in _specs(item) for entry in spec.get(EGRESS) or () for group in entry.get("toPorts") or ()
+    )
+    return any((group.get("rules") or {}).get("dns") for group in groups)
+
+
 def _rules(item: Item) -> Iterator[Rule]:
     """A rule with a nodeSelector is for hosts."""
     return (Rule(item, spec, _plain(spec["endpointSelector"])) for spec in _specs(item) if "endpointSelector" in spec)

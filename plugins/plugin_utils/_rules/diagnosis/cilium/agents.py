@@ -42,6 +42,8 @@ NO_CIDR, NO_CRDS = "PodCIDR not available", "Cilium CRDs necessary"
 PROTECTIVE = re.compile(r"encrypt|wireguard|ipsec|ztunnel|policy|policies|firewall|auth|tls")
 # Running pods have their addresses from these.
 ADDRESSING = re.compile(r"^ipam$|^cluster-pool-|^enable-ipv[46]$")
+# All nodes must agree on these.
+SHARED = re.compile(r"^kube-proxy-replacement$|^routing-mode$|^tunnel")
 _ABOUT_SETTINGS = re.compile(
     r"(?i)invalid(?! argument| memory)|unable to parse|cannot parse|must be|requires|cannot be|--[a-z]+-[a-z]"
 )
@@ -80,7 +82,8 @@ def _logged(node: Node, pod: SystemPod, sign: str) -> str:
 
 def _no_api(seen: Evidence, node: Node, pod: SystemPod) -> Cause | None:
     """An address is wrong if the node cannot connect to it, but to the endpoint."""
-    server, problem = node.cilium.get("server"), node.cilium.get("problem", "")
+    server = None if seen.cilium.get("ignores_address") else node.cilium.get("server")
+    problem = node.cilium.get("problem", "")
     reported = node.quote("agent's status", problem) if NO_API[1] in problem else _logged(node, pod, NO_API[0])
     closed = server is not None and server["result"] != "open"
     if not (closed or reported):
@@ -124,7 +127,10 @@ def _endpoint(seen: Evidence, node: Node) -> tuple[str, int] | None:
 
 
 def _works_elsewhere(seen: Evidence, server: Peer) -> bool:
-    """Whether another node reaches the same address. Then this node's way there is at fault."""
+    """Whether another node reaches the same address, or may do so. Then this node's way there is at fault."""
+    probed = {node.name for node in seen.reachable}
+    if any(pod["ready"] and pod["node"] not in probed for pod in seen.pods(AGENT)):
+        return True
     others = (node.cilium.get("server") for node in seen.reachable)
     return any(other and _address(other) == _address(server) and other["result"] == "open" for other in others)
 
@@ -159,7 +165,11 @@ def _patch(target: str, patch: Mapping[str, Any], kind: str = "merge") -> str:
 def _bad_setting(seen: Evidence, node: Node, pod: SystemPod) -> Cause | None:
     """A setting is to blame if it was changed, and if the agent names it or its value when it exits."""
     reason = logs.exit_reason(_log(node, pod, CONTAINER))
-    changed = seen.cilium.get("settings") or []
+    changed = [
+        setting
+        for setting in seen.cilium.get("settings", ())
+        if (node.name in setting["nodes"] if setting["node_config"] else not seen.cilium.get("accepted"))
+    ]
     named = _named(changed, reason)
     if not (named or _ABOUT_SETTINGS.search(reason)) or NO_CRDS in reason:
         return None
@@ -172,27 +182,41 @@ def _bad_setting(seen: Evidence, node: Node, pod: SystemPod) -> Cause | None:
     keys = [setting["key"] for setting in named]
     if any(map(PROTECTIVE.search, keys)):
         fix = Fix(f"{fix.text}. Do not just take the change back: it may protect the pods' traffic", SETTINGS)
-    elif not (seen.migration or any(map(ADDRESSING.search, keys))):
+    elif not seen.migration and all(_can_go_back(setting, changed, reason) for setting in named):
         fix = _taken_back(named)
     what = f"Cilium's agent exits because of the setting {', '.join(keys)}"
     return Cause("cilium.setting", (node.host,), what, lines, fix, kind=CILIUM_AGENT)
 
 
+def _can_go_back(setting: Setting, changed: Sequence[Setting], reason: str) -> bool:
+    """A release's change may be months old. Other agents may run with a shared setting, unless its value is invalid."""
+    edited_since = setting["origin"].startswith("revision") and any(
+        other["origin"] != setting["origin"] for other in changed
+    )
+    invalid = _has_value(setting, _innermost(reason)) and "invalid" in _innermost(reason).lower()
+    return not (edited_since or ADDRESSING.search(setting["key"])) and (invalid or not SHARED.search(setting["key"]))
+
+
+def _innermost(reason: str) -> str:
+    """Go puts the root cause last. What comes before it names the part of the agent that has failed."""
+    return reason.rpartition(": ")[2]
+
+
+def _has_value(setting: Setting, text: str) -> bool:
+    value = setting["value"] or ""
+    return not _HARMLESS_VALUE.fullmatch(value) and bool(re.search(rf"[\"'=: ]{re.escape(value)}(?![\w./-])", text))
+
+
 def _named(settings: Sequence[Setting], reason: str) -> list[Setting]:
     """Messages have a key as an option, or in words: invalid routing mode. A quoted value is the best sign."""
-    words = f" {' '.join(re.findall('[a-z0-9]+', reason.lower()))} "
+    words = f" {' '.join(re.findall('[a-z0-9]+', _innermost(reason).lower()))} "
 
     def has_key(setting: Setting) -> bool:
         key = setting["key"]
-        return f" {key.replace('-', ' ')} " in words if "-" in key else f"--{key}" in reason
+        in_words = "-" in key and f" {key.replace('-', ' ')} " in words
+        return in_words or bool(re.search(rf"--{re.escape(key)}(?![\w-])", reason))
 
-    def has_value(setting: Setting) -> bool:
-        value = setting["value"] or ""
-        return not _HARMLESS_VALUE.fullmatch(value) and bool(
-            re.search(rf"[\"'=: ]{re.escape(value)}(?![\w./-])", reason)
-        )
-
-    by_key, by_value = list(filter(has_key, settings)), list(filter(has_value, settings))
+    by_key, by_value = list(filter(has_key, settings)), [setting for setting in settings if _has_value(setting, reason)]
     both = [setting for setting in by_key if setting in by_value]
     return both or by_key or (by_value if _ABOUT_SETTINGS.search(reason) else [])
 

@@ -66,7 +66,7 @@ def causes(seen: Evidence) -> Iterator[Cause]:
 def _failure(seen: Evidence, block: Block) -> str:
     """The probe that has failed as the policies predict; empty without one."""
     if block["flow"] == API:
-        unready = [quote_pod(pod) for pod in seen.pods(DNS) if not pod["ready"]]
+        unready = [] if any(pod["ready"] for pod in seen.pods(DNS)) else list(map(quote_pod, seen.pods(DNS)))
         stale = [quote_path(*failed) for failed in seen.failed_paths(paths.NAME)]
         return next(iter((*unready, *stale)), "")
     source = f"pod {block['source']['name']}" if block["source"] else ""
@@ -106,6 +106,10 @@ def _shown(blocks: Sequence[Block]) -> Iterator[str]:
 def _fix(seen: Evidence, blocks: Sequence[Block]) -> Fix:
     """The policy stays, and gets an exception. No exception outranks a deny rule."""
     denying = [policy for block in blocks for policy in block["policies"] if policy["denies"]]
+    if not denying and seen.cilium.get("filters_dns") and any(block["flow"] == EGRESS for block in blocks):
+        # See Cilium's Documentation/security/policy/layer7.rst.
+        text = "allow DNS for the pods that are cut off. A rule for all pods would turn your policies' DNS filters off"
+        return Fix(text, query(*_shown(blocks)))
     if not denying:
         return _exception(seen, blocks)
     if len(_policies(blocks)) == 1 and denying[0]["only_dns"]:

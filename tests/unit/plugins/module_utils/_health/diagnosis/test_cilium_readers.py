@@ -33,3 +33,13 @@ def test_changes_reach_back_to_the_last_revision_with_other_settings() -> None:
         ("debug", "false", "an edit after revision 4"),
         ("routing-mode", None, "revision 3"),
     ]
+
+
+def test_only_an_agent_that_started_after_the_change_has_accepted_it() -> None:
+    config_map = {"metadata": {"managedFields": [{"time": "2027-01-09T10:00:00Z"}, {"time": "2027-01-09T12:00:00Z"}]}}
+
+    def accepted(hour: int, ready: bool) -> bool:
+        status = {"startTime": f"2027-01-09T{hour}:00:00Z", "conditions": [{"type": "Ready", "status": str(ready)}]}
+        return objects.accepted(config_map, [{"metadata": {"labels": {"k8s-app": "cilium"}}, "status": status}])
+
+    assert [accepted(13, ready=True), accepted(11, ready=True), accepted(13, ready=False)] == [True, False, False]

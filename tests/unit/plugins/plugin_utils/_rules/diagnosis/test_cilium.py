@@ -62,6 +62,8 @@ def test_only_the_setting_that_the_agent_names_is_taken_back() -> None:
         ("enable-wireguard", "--enable-wireguard needs a kernel module"),
         ("ipam", "invalid value for --ipam"),
         ("debug", "invalid routing mode"),
+        ("kube-proxy-replacement", "unable to initialize kube-proxy replacement options: dsr cannot be used"),
+        ("kube-proxy-replacement", "masquerading requires --kube-proxy-replacement"),
     ],
 )
 def test_protection_addresses_and_unnamed_settings_are_only_inspected(key: str, error: str) -> None:
@@ -71,6 +73,30 @@ def test_protection_addresses_and_unnamed_settings_are_only_inspected(key: str, 
         agent = case["nodes"][host]["containers"]["cilium-agent"]
         agent.update(crash=[], log=[{"age": 1, "text": f'level=fatal msg="{error}"'}])
     assert [(cause["rule"], cause["commands"]) for cause in causes(case)] == [("cilium.setting", [])]
+
+
+@pytest.mark.parametrize("change", [{"node_config": "rack-2", "nodes": ["cp1"]}, {"origin": "revision 2"}])
+def test_a_setting_of_other_nodes_or_before_a_newer_edit_stays(change: dict[str, Any]) -> None:
+    case = recorded("bad-setting")
+    objects(case)["settings"][-1].update(change)
+    assert [(cause["rule"], cause["commands"]) for cause in causes(case)] == [("cilium.setting", [])]
+
+
+@pytest.mark.parametrize(("name", "doubt"), [("bad-setting", "accepted"), ("wrong-api-address", "ignores_address")])
+def test_what_other_agents_accept_or_ignore_stays(name: str, doubt: str) -> None:
+    case = recorded(name)
+    objects(case)[doubt] = True
+    assert not any(cause["commands"] for cause in causes(case))
+
+
+def test_an_api_address_stays_if_limit_hides_agents_that_work() -> None:
+    assert not any(cause["commands"] for cause in causes({**recorded("wrong-api-address"), "limit": ["cp1"]}))
+
+
+def test_no_exception_overrides_a_dns_filter() -> None:
+    case = recorded("three-faults")
+    objects(case)["filters_dns"] = True
+    assert [cause["commands"] for cause in causes(case) if cause["rule"] == "cilium.policy"] == [[]]
 
 
 def test_a_wrong_api_address_is_replaced_in_the_agent_and_the_operator() -> None:
