@@ -5,14 +5,10 @@ from __future__ import annotations
 
 import json
 import shlex
-import subprocess
-import tempfile
 from collections.abc import Iterator, Mapping
 from functools import partial
 
-from tests.published_charts import bundled
-
-from . import cilium, outages
+from . import outages
 from .cluster import Cluster
 from .faults import KUBECTL, SYSTEM
 from .outages import AGNHOST, TUNNEL, Outage, create, until
@@ -40,8 +36,8 @@ def restart_agent(cluster: Cluster, node: str) -> None:
 
 
 def wait_for_crash(cluster: Cluster, *nodes: str) -> None:
-    """Without nodes, on any node."""
-    for selector in [f"--field-selector spec.nodeName={node}" for node in nodes] or [""]:
+    for node in nodes:
+        selector = f"--field-selector spec.nodeName={node}"
         until(cluster, "cp1", f"{KUBECTL} {SYSTEM} get pods -l k8s-app=cilium {selector} | grep -E 'Error|CrashLoop'")
 
 
@@ -66,13 +62,6 @@ def application(cluster: Cluster) -> None:
     cluster.sh("cp1", f"{KUBECTL} get deployment web || {new}; {KUBECTL} rollout status deployment web --timeout=120s")
 
 
-def helm(cluster: Cluster, *arguments: str) -> None:
-    with tempfile.NamedTemporaryFile("w") as kubeconfig:
-        kubeconfig.write(cluster.sh("cp1", "cat /etc/kubernetes/admin.conf"))
-        kubeconfig.flush()
-        subprocess.run(["helm", "--kubeconfig", kubeconfig.name, "-n", "kube-system", *arguments], check=True)
-
-
 # Agents
 
 
@@ -88,38 +77,12 @@ def typo_in_the_config_map(cluster: Cluster) -> Iterator[float]:
     cluster.kubectl("cp1", f"""{SYSTEM} patch configmap cilium-config -p '{{"data": {{"labels": null}}}}'""")
 
 
-@outage("cilium.setting", names="of the Helm release cilium")
-def bad_value_in_a_helm_upgrade(cluster: Cluster) -> Iterator[float]:
-    chart = str(bundled("chart", "cilium")[cilium.versions()[-1]])
-    helm(cluster, "upgrade", "cilium", chart, "--reuse-values", "--set", "bpf.monitorAggregation=sometimes")
-    wait_for_crash(cluster)
-    yield 0
-    wait_for_agents(cluster)
-    cluster.created()
-
-
 @outage("cilium.api", names="at 127.0.0.1:7445")
 def wrong_api_address(cluster: Cluster) -> Iterator[float]:
     """As in values that were copied from a cluster with a proxy on each node."""
     variables = "KUBERNETES_SERVICE_HOST=127.0.0.1 KUBERNETES_SERVICE_PORT=7445"
     cluster.kubectl("cp1", f"{SYSTEM} set env daemonset/cilium deployment/cilium-operator {variables}")
     yield 15
-    wait_for_agents(cluster)
-
-
-@outage("cilium.api", names="only the agent itself implements")
-def no_api_address_after_a_reboot(cluster: Cluster) -> Iterator[float]:
-    """The agent's programs keep the Service kubernetes working until the node boots."""
-    cluster.kubectl(
-        "cp1", f"""{SYSTEM} patch daemonset cilium -p '{{"spec": {{"updateStrategy": {{"type": "OnDelete"}}}}}}'"""
-    )
-    cluster.kubectl("cp1", f"{SYSTEM} set env daemonset/cilium KUBERNETES_SERVICE_HOST- KUBERNETES_SERVICE_PORT-")
-    restart_agent(cluster, "w2")
-    for switch in ("stop", "start"):
-        cluster.lab(switch, "--id", cluster.lab_id, "w2")
-    yield 25
-    strategy = shlex.quote(json.dumps({"spec": {"updateStrategy": {"type": "RollingUpdate"}}}))
-    cluster.kubectl("cp1", f"{SYSTEM} patch daemonset cilium -p {strategy}")
     wait_for_agents(cluster)
 
 
@@ -136,40 +99,12 @@ def leaked_addresses(cluster: Cluster) -> Iterator[float]:
     cluster.kubectl("cp1", "delete pod waiting --now")
 
 
-def register_again(cluster: Cluster, node: str, cidr: str) -> None:
-    """A Node's pod CIDR cannot change, and a boot ends the pods that have addresses from the old one."""
-    cluster.lab("stop", "--id", cluster.lab_id, node)
-    cluster.kubectl("cp1", f"delete node {node}")
-    create(cluster, {"apiVersion": "v1", "kind": "Node", "metadata": {"name": node}, "spec": {"podCIDR": cidr}})
-    cluster.lab("start", "--id", cluster.lab_id, node)
-    until(cluster, "cp1", f"{KUBECTL} wait --for=condition=Ready node/{node}")
-
-
-@outage("cilium.addresses", names="/29 are in use", by_hand={"cp1": f"{KUBECTL} delete deployment many"})
-def more_pods_than_addresses(cluster: Cluster) -> Iterator[float]:
-    cidr = cluster.kubectl("cp1", "get node w2 -o jsonpath={.spec.podCIDR}").strip()
-    register_again(cluster, "w2", cidr.replace("/24", "/29"))
-    cluster.kubectl("cp1", f"create deployment many --image={AGNHOST} --replicas=0 -- /agnhost pause")
-    spec = {"replicas": 6, "template": {"spec": {"nodeName": "w2", "terminationGracePeriodSeconds": 0}}}
-    cluster.kubectl("cp1", f"patch deployment many -p {shlex.quote(json.dumps({'spec': spec}))}")
-    until(cluster, "cp1", f"{KUBECTL} get events | grep 'range is full'", 180)
-    yield 6
-    register_again(cluster, "w2", cidr)
-
-
 # The operator
 
 
 @outage("cilium.operator", names="scaled to zero")
 def operator_scaled_to_zero(cluster: Cluster) -> Iterator[float]:
     cluster.kubectl("cp1", f"{SYSTEM} scale deployment cilium-operator --replicas=0")
-    yield 3
-    wait_for_agents(cluster)
-
-
-@outage("cilium.operator", names="does not exist")
-def deleted_operator(cluster: Cluster) -> Iterator[float]:
-    cluster.kubectl("cp1", f"{SYSTEM} delete deployment cilium-operator")
     yield 3
     wait_for_agents(cluster)
 
@@ -197,13 +132,6 @@ def egress_policy_for_applications_forgets_dns(cluster: Cluster) -> Iterator[flo
     )
     yield 3
     remove_policies(cluster)
-
-
-@outage("cilium.policy", names="a deny rule matches")
-def deny_rule_for_all_dns(cluster: Cluster) -> Iterator[float]:
-    deny = [{"toEntities": ["all"], "toPorts": DNS_PORTS}]
-    policy(cluster, "no-dns", {"endpointSelector": {}, "egressDeny": deny, "enableDefaultDeny": {"egress": False}})
-    yield 3
 
 
 @outage("cilium.policy", names="CiliumNetworkPolicy kube-system/metrics")

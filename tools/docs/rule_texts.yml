@@ -59,8 +59,11 @@ certificate_unreadable: the certificate cannot be read
 cilium.addresses: a node's pod CIDR, or Cilium's pool of pod CIDRs, is exhausted
 cilium.api: Cilium's agent cannot reach the API server
 cilium.operator: Cilium's operator is not running, or an agent waits for it
+cilium.plugin: Cilium's CNI plugin is missing on a node
 cilium.policy: a Cilium policy blocks DNS
+cilium.services: Cilium's maps for Services are full
 cilium.setting: Cilium's agent exits because of a setting
+cilium.tunnel: another VXLAN device has the port of Cilium's tunnel
 cluster_name: the cluster's name cannot be used for snapshots
 component_not_ready: a control plane component is not ready
 components.etcd: etcd does not start with this setting

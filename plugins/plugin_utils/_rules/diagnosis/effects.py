@@ -38,8 +38,8 @@ _API = (*_WRITES, "api.load_balancer")
 LIVE = "live"
 _TEST = (LIVE, *_POD_NETWORK, *_TRAFFIC, "network.blocked")
 NETWORK_OBJECTS = "objects.network"
-# An agent that cannot start for a known reason, one that waits for the operator, and a full pod CIDR.
-CILIUM_AGENT, CILIUM_WAITING, CILIUM_ADDRESSES = "cilium.agent", "cilium.waiting", "cilium.addresses"
+# An agent that cannot start for a known reason, one that waits for the operator, and a node without new pods.
+CILIUM_AGENT, CILIUM_WAITING, CILIUM_SANDBOX = "cilium.agent", "cilium.waiting", "cilium.sandbox"
 _IDLE = (*_OTHER_COMPONENTS, "kube-controller-manager.idle", "kube-scheduler.idle", "kubelet.controller_manager")
 _ADDONS = ("addons.coredns", "addons.kube-proxy")
 
@@ -233,7 +233,7 @@ _FAR_REACHING = (
 _NO_SANDBOX = ("pods.sandbox", "job.starting", "test.start")
 _CILIUM: Mapping[str, tuple[str, ...]] = {
     **dict.fromkeys((CILIUM_AGENT, CILIUM_WAITING), ("pods.agent", *_POD_TRAFFIC, *_NO_SANDBOX)),
-    CILIUM_ADDRESSES: _NO_SANDBOX,
+    CILIUM_SANDBOX: _NO_SANDBOX,
     "cilium.operator": ("unhealthy.pod",),
     "cilium.policy": ("dns.policy", "dns.failing", "dns.answers", "test.dns", "pods.unreachable", "pods.services"),
 }

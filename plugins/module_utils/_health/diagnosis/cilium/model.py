@@ -81,7 +81,6 @@ class Policy(TypedDict):
     """selector: the endpointSelector of the rule, which is limited to the policy's namespace.
 
     denies: a deny rule matches; otherwise the policy only turns default deny on.
-    only_dns: it has nothing but deny rules for DNS.
     """
 
     kind: str
@@ -89,7 +88,6 @@ class Policy(TypedDict):
     name: str
     selector: dict[str, Any]
     denies: bool
-    only_dns: bool
 
 
 class Block(TypedDict):

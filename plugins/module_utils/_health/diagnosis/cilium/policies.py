@@ -233,17 +233,7 @@ def _policy(rule: Rule, denies: bool) -> Policy:
         name=rule.item["metadata"]["name"],
         selector={name: terms for name, terms in selector.items() if terms},
         denies=denies,
-        only_dns=all(map(_denies_only_dns, _specs(rule.item))),
     )
-
-
-def _denies_only_dns(spec: Item) -> bool:
-    """Deny rules also turn default deny on, unless the policy says otherwise."""
-    rule = Rule({}, spec, {})
-    entries = (*rule.entries("ingressDeny"), *rule.entries("egressDeny"))
-    ports = [{(str(port.get("port")), port.get("endPort", 0)) for port in _ports(entry)} for entry in entries]
-    others = any(rule.entries(direction) or rule.isolates(direction) for direction in (INGRESS, EGRESS))
-    return not others and all(own == {(str(DNS_PORT), 0)} for own in ports)
 
 
 def _ports(entry: Item) -> list[Item]:

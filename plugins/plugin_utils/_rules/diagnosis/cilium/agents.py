@@ -32,7 +32,7 @@ from ..model import ENDPOINT, LIKELY, Cause, Evidence, Node, quote_peer, quote_p
 from ..remedy import FIREWALL, Fix, container_log, kubectl, query
 
 IN_SYSTEM = f"-n {NAMESPACE}"
-SETTINGS = query(f"{IN_SYSTEM} get configmap/{CONFIG_MAP} -o yaml")
+SETTINGS = query(f"{IN_SYSTEM} get configmap/{CONFIG_MAP} -o yaml", f"{IN_SYSTEM} get ciliumnodeconfigs -o yaml")
 VALUES = "Cilium's Helm values (values in kubeops_cilium)"
 # Cilium's pkg/k8s/client/cell.go and pkg/status/status_collector.go.
 NO_API = ("Unable to contact k8s api-server", "Kubernetes service is not ready")
@@ -174,7 +174,9 @@ def _bad_setting(seen: Evidence, node: Node, pod: SystemPod) -> Cause | None:
     if not (named or _ABOUT_SETTINGS.search(reason)) or NO_CRDS in reason:
         return None
     lines = (node.quote(f"{CONTAINER} log", reason), *map(_change, named or changed[:2]), quote_pod(pod))
-    fix = Fix(f"correct the setting in the message, in {VALUES} or in the ConfigMap {CONFIG_MAP}", SETTINGS)
+    fix = Fix(
+        f"correct the setting in the message, in {VALUES}, the ConfigMap {CONFIG_MAP} or a CiliumNodeConfig", SETTINGS
+    )
     if not named:
         return Cause(
             "cilium.setting", (node.host,), "Cilium's agent exits when it starts", lines, fix, LIKELY, "pods.agent"
@@ -194,7 +196,8 @@ def _can_go_back(setting: Setting, changed: Sequence[Setting], reason: str) -> b
         other["origin"] != setting["origin"] for other in changed
     )
     invalid = _has_value(setting, _innermost(reason)) and "invalid" in _innermost(reason).lower()
-    return not (edited_since or ADDRESSING.search(setting["key"])) and (invalid or not SHARED.search(setting["key"]))
+    doubtful = setting["node_config"] or edited_since or ADDRESSING.search(setting["key"])
+    return not doubtful and (invalid or not SHARED.search(setting["key"]))
 
 
 def _innermost(reason: str) -> str:
@@ -233,10 +236,7 @@ def _taken_back(settings: Sequence[Setting]) -> Fix:
     def patches(undo: bool) -> Iterator[str]:
         for setting in settings:
             data = {setting["key"]: setting["value"] if undo else setting["before"]}
-            if setting["node_config"]:
-                yield _patch(f"ciliumnodeconfig/{setting['node_config']}", {"spec": {"defaults": data}})
-            else:
-                yield _patch(f"configmap/{CONFIG_MAP}", {"data": data})
+            yield _patch(f"configmap/{CONFIG_MAP}", {"data": data})
 
     text = "take the change back, and restart the agents that fail"
     if any(setting["origin"].startswith("revision") for setting in settings):

@@ -30,7 +30,6 @@ from ...commands import kubectl_on_node
 from ..model import APPLICATION, CLUSTER, LIKELY, Cause, Evidence, quote_path, quote_pod
 from ..remedy import Fix, kubectl, query, shell
 from ..rules_dns import DNS
-from ..rules_extensions import removal
 
 RULE = "cilium.policy"
 COREDNS = {"matchLabels": {NAMESPACE_LABEL: NAMESPACE, "k8s-app": DNS}}
@@ -105,17 +104,13 @@ def _shown(blocks: Sequence[Block]) -> Iterator[str]:
 
 def _fix(seen: Evidence, blocks: Sequence[Block]) -> Fix:
     """The policy stays, and gets an exception. No exception outranks a deny rule."""
-    denying = [policy for block in blocks for policy in block["policies"] if policy["denies"]]
+    denying = any(policy["denies"] for block in blocks for policy in block["policies"])
     if not denying and seen.cilium.get("filters_dns") and any(block["flow"] == EGRESS for block in blocks):
         # See Cilium's Documentation/security/policy/layer7.rst.
         text = "allow DNS for the pods that are cut off. A rule for all pods would turn your policies' DNS filters off"
         return Fix(text, query(*_shown(blocks)))
     if not denying:
         return _exception(seen, blocks)
-    if len(_policies(blocks)) == 1 and denying[0]["only_dns"]:
-        risk = "it may be meant to keep pods from other DNS servers. Exempt CoreDNS before you create it again"
-        text = "it does nothing but deny DNS, so remove it for now"
-        return removal(text, risk, denying[0]["kind"].lower(), denying[0]["name"], denying[0]["namespace"])
     text = "narrow its deny rule so that it leaves out CoreDNS. No other policy can allow what a deny rule matches"
     return Fix(text, query(*_shown(blocks)))
 
@@ -130,7 +125,8 @@ def _exception(seen: Evidence, blocks: Sequence[Block]) -> Fix:
     script = f"echo {shlex.quote(json.dumps(item))} | {kubectl_on_node(seen.access.api_url)} apply -f -"
     return Fix(
         f"add the policy {name}, which allows only what the cluster's DNS needs. All other traffic that your policies "
-        "deny stays denied, such as CoreDNS's to its upstream servers",
+        "deny stays denied, such as CoreDNS's to its upstream servers. A policy with only deny rules also "
+        "denies all the rest, unless it sets enableDefaultDeny to false",
         replace(shell(script), on=(seen.access.api_host,)),
         risk="pods can send data out in DNS queries, and someone may have blocked them for that reason",
         undo=kubectl(f"delete {CLUSTER_POLICY.lower()} {name}"),

@@ -8,11 +8,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from .....module_utils._health.diagnosis.cilium.model import AGENT, NAMESPACE, OPERATOR
-from ..effects import CILIUM_ADDRESSES
+from ..effects import CILIUM_SANDBOX
 from ..model import CERTAIN, CLUSTER, LIKELY, Cause, Evidence, Node, quote_pod
-from ..remedy import CREATE_CLUSTER, Fix, kubectl, query
+from ..remedy import Fix, check, kubectl, query
 from ..rules_extensions import scale_up
-from . import agents, policies
+from . import agents, datapath, policies
 
 # An address also looks unused while its pod starts or ends.
 MIN_LEAKED = 3
@@ -20,7 +20,15 @@ MIN_LEAKED = 3
 
 def causes(seen: Evidence) -> Iterator[Cause]:
     """The findings of all these rules."""
-    for rule in (agents.causes, addresses, policies.causes, operator):
+    for rule in (
+        datapath.tunnel,
+        agents.causes,
+        datapath.plugin,
+        addresses,
+        datapath.services,
+        policies.causes,
+        operator,
+    ):
         yield from rule(seen)
 
 
@@ -44,8 +52,7 @@ def addresses(seen: Evidence) -> Iterator[Cause]:
             )
             fix = Fix(text, query(f"get pods -A -o wide --field-selector spec.nodeName={node.name}"))
             line = f"{pool['size']} of {pool['size']} addresses of {pool['cidr']} are allocated"
-            own = seen.pods_on(node, AGENT)
-            if pool["leaked"] >= MIN_LEAKED and own:
+            if pool["leaked"] >= MIN_LEAKED and (own := seen.pods_on(node, AGENT)):
                 what = "new pods cannot start, because addresses of pods that no longer exist fill the node's pod CIDR"
                 line += f", and {pool['leaked']} of them belong to no pod"
                 fix = Fix(
@@ -54,7 +61,7 @@ def addresses(seen: Evidence) -> Iterator[Cause]:
                     risk="policies with toFQDNs stop the DNS of this node's pods until the agent runs again",
                 )
             lines = (node.quote("agent's status", line),)
-            yield Cause("cilium.addresses", (node.host,), what, lines, fix, kind=CILIUM_ADDRESSES)
+            yield Cause("cilium.addresses", (node.host,), what, lines, fix, kind=CILIUM_SANDBOX)
 
 
 def operator(seen: Evidence) -> Iterator[Cause]:
@@ -73,7 +80,7 @@ def operator(seen: Evidence) -> Iterator[Cause]:
         lines = [f"{name} does not exist"]
         fix = Fix("install it again with the tool that has installed Cilium", query("get deployments -A"))
         if seen.manages_cni:
-            fix = Fix("create_cluster installs it again", CREATE_CLUSTER)
+            fix = Fix("see what create_cluster would restore, then run it", check("create_cluster", "--check"))
     elif not found["replicas"]:
         lines = [f"{name} is scaled to zero"]
         fix = scale_up({"name": f"{NAMESPACE}/{OPERATOR}", "stopped": f"deployment/{OPERATOR}"}) or fix

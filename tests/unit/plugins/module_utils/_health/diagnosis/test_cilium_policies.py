@@ -90,16 +90,7 @@ def test_a_network_policy_can_allow_queries() -> None:
 def test_a_deny_rule_outranks_an_exception() -> None:
     deny = policy(APPLICATIONS, egressDeny=[{"toPorts": ports(53)}], enableDefaultDeny={"egress": False})
     (block,) = policies.blocks([deny, policy({}, egress=[{"toEntities": ["all"]}])], (), PODS, SPACES)
-    assert [(named["denies"], named["only_dns"]) for named in block["policies"]] == [(True, True)]
-
-
-@pytest.mark.parametrize(
-    "more", [{"enableDefaultDeny": {}}, {"egressDeny": [{"toPorts": ports(53)}, {"toEntities": ["world"]}]}]
-)
-def test_a_policy_that_also_stops_other_traffic_is_not_only_about_dns(more: Item) -> None:
-    spec = {"egressDeny": [{"toPorts": ports(53)}], "enableDefaultDeny": {"egress": False}, **more}
-    (block,) = policies.blocks([policy(APPLICATIONS, **spec)], (), PODS, SPACES)
-    assert not block["policies"][0]["only_dns"]
+    assert [named["denies"] for named in block["policies"]] == [True]
 
 
 def test_chosen_pods_may_be_isolated_on_purpose() -> None:

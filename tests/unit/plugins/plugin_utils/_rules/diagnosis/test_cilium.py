@@ -7,6 +7,7 @@ import json
 from typing import Any
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.repair.model import NETWORK
 
 from tests import diagnosis_cases
 
@@ -133,10 +134,35 @@ def test_the_text_of_a_policy_proves_nothing_without_a_failed_query() -> None:
     assert causes(case) == []
 
 
-@pytest.mark.parametrize("only_dns", [True, False])
-def test_a_policy_with_a_deny_rule_is_removed_only_if_it_does_nothing_else(only_dns: bool) -> None:
+@pytest.mark.parametrize("pods_start", [True, False])
+def test_the_cni_plugin_is_missing_only_if_pods_do_not_start(pods_start: bool) -> None:
+    case = recorded("healthy")
+    case["nodes"]["w1"]["survey"]["failing"] = {NETWORK: "lacks the plugin cilium-cni"}
+    if not pods_start:
+        case["test_pods"] = {}
+    assert any(cause["rule"] == "cilium.plugin" for cause in causes(case)) != pods_start
+
+
+@pytest.mark.parametrize("seen", ["", "TimeoutError: timed out"])
+def test_full_maps_are_reported_only_while_a_new_service_fails(seen: str) -> None:
+    case = recorded("healthy")
+    text = 'level=warn error="upsert backend: update map cilium_lb4_backends_v3: update: argument list too long"'
+    case["nodes"]["w1"]["containers"]["cilium-agent"]["log"] = [{"age": 9, "text": text}]
+    for probe in (probe for probe in case["paths"]["w1"] if probe["kind"] == "new_service"):
+        probe["seen"] = seen
+    assert [cause["rule"] for cause in causes(case)] == ["cilium.services"] * bool(seen)
+
+
+def test_a_deny_rule_gets_no_exception() -> None:
     case = recorded("three-faults")
-    del objects(case)["blocks"][1:]
-    objects(case)["blocks"][0]["policies"][0].update(denies=True, only_dns=only_dns)
-    policy = next(cause for cause in causes(case) if cause["rule"] == "cilium.policy")
-    assert ["delete ciliumclusterwidenetworkpolicy" in line for line in policy["commands"]] == [True] * only_dns
+    objects(case)["blocks"][0]["policies"][0]["denies"] = True
+    assert [cause["commands"] for cause in causes(case) if cause["rule"] == "cilium.policy"] == [[]]
+
+
+@pytest.mark.parametrize(("port", "rules"), [(8472, ["cilium.tunnel"]), (4789, [])])
+def test_only_a_device_on_the_same_port_keeps_the_tunnel_down(port: int, rules: list[str]) -> None:
+    case = recorded("healthy")
+    links = case["nodes"]["w2"]["live"]["network"]["links"]
+    links["vxlan7"] = {**links["cilium_vxlan"], "tunnel": f"VNI 7, port {port}"}
+    links["cilium_vxlan"]["flags"] = []
+    assert [cause["rule"] for cause in causes(case)] == rules
