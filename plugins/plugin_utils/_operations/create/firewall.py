@@ -22,7 +22,7 @@ from ..._inventory.host_networks import host_networks
 from ..._inventory.model import MONITOR_PORT, listed_networks, parse_endpoint
 from ..._inventory.schema import EXTRA_SERVICE_SUBNETS, LEFT_ALONE
 from ..._plan.decide import Change
-from ..._rules.preflight.targets import KUBELET, POD_NETWORK
+from ..._rules.preflight.targets import KUBELET, POD_NETWORK, cilium_ports
 from ..._run import observed
 from ..._run.host import WINDOWS, Host, unique
 from ..._run.step import RoleStep, Steps
@@ -133,7 +133,8 @@ def pod_network_ports(host: Host, plugin: str) -> list[str]:
     """What the agents of this pod network need between the nodes."""
     if plugin == "flannel" and vxlan.for_windows(host.setting("kubeops_flannel_vxlan"), bool(host.group(WINDOWS))):
         return [f"{vxlan.PORT}/udp"]
-    ports = [f"{port}/{protocol}" for port, protocol in POD_NETWORK.get(plugin, ())]
+    needed = cilium_ports(host.get("kubeops_cilium")) if plugin == "cilium" else POD_NETWORK.get(plugin, ())
+    ports = [f"{port}/{protocol}" for port, protocol in needed]
     return [*ports, *(CALICO if plugin == "calico" else ())]
 
 

@@ -95,7 +95,17 @@ def _pod_network(inventory: Inventory) -> tuple[Port, ...]:
     plugin, chosen = str(inventory.value("kubeops_cni")), str(inventory.value("kubeops_flannel_vxlan"))
     if plugin == "flannel" and vxlan.for_windows(chosen, bool(inventory.group("windows_workers"))):
         return ((vxlan.PORT, "udp"),)
+    if plugin == "cilium":
+        return cilium_ports(inventory.value("kubeops_cilium"))
     return _calico(inventory) if plugin == "calico" else POD_NETWORK.get(plugin, ())
+
+
+def cilium_ports(given: object) -> tuple[Port, ...]:
+    """Its tunnel, and then its health check. given: kubeops_cilium. The chart takes the port 0 for its default."""
+    values = given.get("values") if isinstance(given, Mapping) else None
+    chosen = as_int(values.get("tunnelPort"), 0) if isinstance(values, Mapping) else 0
+    (default, protocol), *others = POD_NETWORK["cilium"]
+    return ((chosen or default, protocol), *others)
 
 
 def _calico(inventory: Inventory) -> tuple[Port, ...]:

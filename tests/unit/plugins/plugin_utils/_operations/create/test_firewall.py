@@ -36,6 +36,12 @@ def host(name: str, groups: Any = None, facts: Any = None, **given: Any) -> Host
         (host("cp1"), [*NODE, "2379/tcp", "2380/tcp", "8405/tcp", "vrrp"], ["6443/tcp", "8443/tcp"]),
         (host("w1"), NODE, []),
         (host("w1", kubeops_cni="calico"), ["10250/tcp", "179/tcp", "ipip", "4789/udp", "5473/tcp"], []),
+        (host("w1", kubeops_cni="cilium"), [*NODE, "4240/tcp"], []),
+        (
+            host("w1", kubeops_cni="cilium", kubeops_cilium={"values": {"tunnelPort": 8473}}),
+            ["10250/tcp", "8473/udp", "4240/tcp"],
+            [],
+        ),
         (host("w1", {**STACKED, "windows_workers": ["e1"]}), ["10250/tcp", "4789/udp"], []),
         (host("cp1", SEPARATE, kubeops_api_port=443), NODE, ["443/tcp"]),
         (host("e1", SEPARATE, etcd_peer_port=12380), ["2379/tcp", "12380/tcp"], []),
