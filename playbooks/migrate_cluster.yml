@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Changes what create_cluster refuses to change, in place and one node at a time: the pod network, the pod subnet, more
-# Service addresses, the cgroup driver and version, and the container runtime. Edit the inventory first.
+# Changes what create_cluster refuses to change, in place and one node at a time: the pod network, the pod subnet,
+# kube-proxy, more Service addresses, the cgroup driver and version, and the container runtime. Edit the inventory first.
 #
 #   ansible-playbook -i inventory/ha kubeops.cluster.migrate_cluster --check
 #   ansible-playbook -i inventory/ha kubeops.cluster.migrate_cluster

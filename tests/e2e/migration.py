@@ -48,11 +48,12 @@ TRACES = {
     "bridge": re.compile(r"kubeops0|kubeops-bridge|pod-routes|proto 147"),
     "flannel": re.compile(r"flannel|FLANNEL|\bcni0\b|\bcbr0\b"),
     "calico": re.compile(r"calico|\bcali[-:0-9a-f]"),
+    "cilium": re.compile(r"cilium|CILIUM|\blxc[_0-9a-f]"),
 }
 NODE_STATE = """
 ip -o link; ip -o address; ip route show table all; iptables-save; nft list chains
 find /etc/cni/net.d /opt/cni/bin /var/lib/cni /etc/systemd/system
-find /run /var/lib /var/lib/kubeops -maxdepth 1
+find /run /var/lib /var/lib/kubeops /etc/sysctl.d /sys/fs/bpf /sys/fs/bpf/tc/globals -maxdepth 1
 grep -rH '' /etc/cni/net.d/*.conflist /run/flannel /var/lib/kubeops/pod-routes /etc/kubernetes/manifests
 """
 KINDS = "namespaces,daemonsets,deployments,configmaps,serviceaccounts,clusterroles,clusterrolebindings,crds"

@@ -14,9 +14,9 @@ from ...module_utils._operations.migration import record
 from ...module_utils._operations.migration.network_model import Entry, Move
 from .commands import Commands
 
-NETWORK = "network"
+NETWORK, KUBE_PROXY = "network", "kube_proxy"
 # Every other kind changes the files of the kubelet or of the container runtime.
-KEEP_NODE_FILES = frozenset((NETWORK, "cgroup_version", "services"))
+KEEP_NODE_FILES = frozenset((NETWORK, KUBE_PROXY, "cgroup_version", "services"))
 PENDING = "migration.pending"
 HALF_CHANGED = "migrate_cluster has begun to change the node, which has not passed its test"
 
@@ -26,6 +26,7 @@ class Migration:
     """text: its changes. network: the change of the pod network or of its addresses, if it has one.
 
     changes_nodes: the kubelets and container runtimes differ from each other and from the inventory.
+    replaces_proxy: Cilium takes the place of kube-proxy.
     """
 
     text: str
@@ -33,6 +34,7 @@ class Migration:
     changes_nodes: bool = True
     started: str = ""
     phase: str = ""
+    replaces_proxy: bool = False
 
     @property
     def pod_subnets(self) -> list[str]:
@@ -68,4 +70,5 @@ def of_records(texts: Iterable[str | None]) -> Migration | None:
         changes_nodes=not KEEP_NODE_FILES.issuperset(newest["kinds"]),
         started=newest["started"],
         phase=newest["phase"],
+        replaces_proxy=KUBE_PROXY in newest["kinds"],
     )

@@ -6,15 +6,8 @@
     settings: "{{ __migrate_cluster_plan.settings.cgroup_version[inventory_hostname] }}"
   when: "'cgroup_version' in __migrate_cluster_due"
 
-- name: Wait until the node and the agents of its pod network are ready
-  kubeops.cluster.node_step:
-    function: migration/steps.py:in_cluster
-    options:
-      step: wait_for_node
-      settings:
-        node: "{{ __migrate_cluster_node }}"
-        plugin: "{{ __migrate_cluster_network.plugin | default('') }}"
-        timeout: "{{ cluster_verify_timeout }}"
+- name: Wait for the node
+  ansible.builtin.import_tasks: wait_for_node.yml
 
 - name: Test the node with pods
   kubeops.cluster.node_step:

@@ -24,7 +24,7 @@ def store(wanted: Mapping[str, Any]) -> bool:
     """Write this node's record; an empty one ends the migration. The mark never exists without a record."""
     if wanted:
         changed = record.write(wanted)
-        if "network" in wanted["kinds"]:
+        if {"network", "kube_proxy"} & wanted["kinds"].keys():
             with admin() as api:
                 mark(api, wanted)
         return changed

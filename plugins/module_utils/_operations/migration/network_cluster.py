@@ -22,8 +22,8 @@ from ..._kube.apply.objects import key
 from ..._kube.drain.model import selected
 from ..._kubeadm import stored_configuration
 from ..._network.cni import bridge, calico, calico_probe, installed, policies
-from . import calico_pools, flannel, network_settings, node_object
-from .network_model import CALICO, FLANNEL, LABEL, Move
+from . import calico_pools, cilium_cluster, flannel, network_settings, node_object
+from .network_model import CALICO, CILIUM, FLANNEL, LABEL, Move
 
 Settings = Mapping[str, Any]
 Object = Mapping[str, Any]
@@ -33,7 +33,7 @@ PROXY_KEY = "config.conf"
 # On kube-proxy's pod template, so that its pods restart when these settings change.
 PROXY_SETTINGS = "kubeops.io/pod-subnet"
 # What the agents write to their Node: its annotations, and the reasons of the condition NetworkUnavailable.
-ANNOTATIONS = {FLANNEL: "flannel.alpha.coreos.com/", CALICO: "projectcalico.org/"}
+ANNOTATIONS = {FLANNEL: "flannel.alpha.coreos.com/", CALICO: "projectcalico.org/", CILIUM: "network.cilium.io/"}
 TUNNEL_ENDS = (f"{ANNOTATIONS[FLANNEL]}public-ip", f"{ANNOTATIONS[FLANNEL]}public-ipv6")
 UNAVAILABLE = "NetworkUnavailable"
 ROLLOUT_SECONDS, SECONDS_PER_NODE = 180.0, 30.0
@@ -76,6 +76,7 @@ class State(TypedDict):
     flannel: list[dict[str, Any]]
     flannel_settings: dict[str, str]
     absent: list[dict[str, Any]]
+    cilium: cilium_cluster.State
 
 
 def observe(runner: Runner, api: ApiClient, settings: Settings) -> State:
@@ -99,6 +100,7 @@ def observe(runner: Runner, api: ApiClient, settings: Settings) -> State:
         "flannel": flannel.objects(api, agents) if agents else [],
         "flannel_settings": flannel.settings(api, agents) if agents else {},
         "absent": [item for item in wanted if key(item) not in existing],
+        "cilium": cilium_cluster.observe(api),
     }
 
 
@@ -153,6 +155,12 @@ def accept_addresses(runner: Runner, api: ApiClient, settings: Settings) -> bool
     return True
 
 
+def wait_for_operator(_runner: Runner, api: ApiClient, _settings: Settings) -> bool:
+    """Wait until Cilium's agents can start."""
+    cilium_cluster.wait_for_operator(api)
+    return False
+
+
 def wait_for_agents(_runner: Runner, api: ApiClient, _settings: Settings) -> bool:
     """Wait until kube-proxy and the agents of every pod network are up to date and ready."""
 
@@ -180,12 +188,18 @@ def wait_for_agents(_runner: Runner, api: ApiClient, _settings: Settings) -> boo
 def switch_node(_runner: Runner, api: ApiClient, settings: Settings) -> bool:
     """Give a drained node's API objects the wanted state."""
     move, node = Move.of(settings), settings["node"]
+    if move.has_cilium:
+        label(api, node, "true" if move.forward else None)
+        cilium_cluster.delete_pod(api, cilium_cluster.AGENT, node)
+        if not move.forward:
+            cilium_cluster.forget_node(api, node)
+        return True
     if move.replaces_plugin:
-        return move.plugin == FLANNEL and move.forward and _label(api, node, "true")
+        return move.plugin == FLANNEL and move.forward and label(api, node, "true")
     if move.plugin == FLANNEL:
         flannel.set_subnets(api, [node], move.wanted["subnets"], replace=True)
     if move.entry["retired_pools"]:
-        _label(api, node, "true" if move.forward else None)
+        label(api, node, "true" if move.forward else None)
     if ranges := move.ranges(node):
         node_object.recreate(api, node, ranges)
     if move.plugin == CALICO and move.forward:
@@ -202,7 +216,8 @@ def _delete_outdated_agent(api: ApiClient, node: str, subnets: list[str]) -> Non
             api.delete(f"{object_path('pods', pod['metadata']['name'], agents.namespace)}?gracePeriodSeconds=0")
 
 
-def _label(api: ApiClient, node: str, value: str | None) -> bool:
+def label(api: ApiClient, node: str, value: str | None) -> bool:
+    """Give a Node LABEL with this value; None removes it."""
     return bool(api.patch(object_path("nodes", node), {"metadata": {"labels": {LABEL: value}}}, MERGE_PATCH))
 
 
@@ -235,8 +250,10 @@ def remove_network(runner: Runner, api: ApiClient, settings: Settings) -> bool:
     """Delete the old network's objects. Its agents need their permissions until they have ended."""
     move = Move.of(settings)
     kubectl, objects = _kubectl(runner), move.entry["objects"].get(move.unwanted["plugin"], [])
-    if move.plugin == CALICO and policies.is_installed(api):  # every node has Calico by now
-        policies.remove(api, kubectl)
+    if move.plugin == CALICO:  # every node has Calico by now
+        remove_policy_controller(runner, api, settings)
+    if move.unwanted["plugin"] == CILIUM:
+        cilium_cluster.remove_definitions(api)
     workloads = [item for item in objects if item["kind"] in ("DaemonSet", "Deployment")]
     for item in workloads:
         resource, metadata = f"{item['kind'].lower()}s", item["metadata"]
@@ -250,6 +267,14 @@ def remove_network(runner: Runner, api: ApiClient, settings: Settings) -> bool:
     if objects:
         kubectl.delete(objects)
     return bool(objects)
+
+
+def remove_policy_controller(runner: Runner, api: ApiClient, _settings: Settings) -> bool:
+    """The new pod network enforces NetworkPolicies on every node by now."""
+    present = policies.is_installed(api)
+    if present:
+        policies.remove(api, _kubectl(runner))
+    return present
 
 
 def _forget(api: ApiClient, node: Object, plugin: str) -> None:
@@ -282,23 +307,34 @@ def clean(_runner: Runner, api: ApiClient, settings: Settings) -> bool:
         calico_pools.release(api)
     elif move.plugin == FLANNEL and not move.replaces_plugin:
         flannel.remove_own_configurations(api)
-    for node in api.items(f"{object_path('nodes', '')}?labelSelector={LABEL}"):
-        _label(api, node["metadata"]["name"], None)
+    remove_labels(api)
     return True
 
 
-def _store(runner: Runner, api: ApiClient, move: Move, *, final: bool) -> None:
+def remove_labels(api: ApiClient) -> None:
+    """Take LABEL off all Nodes."""
+    for node in api.items(f"{object_path('nodes', '')}?labelSelector={LABEL}"):
+        label(api, node["metadata"]["name"], None)
+
+
+def store_configuration(runner: Runner, api: ApiClient, edit: Callable[[Object], dict[str, Any]]) -> None:
     """kubeadm uploads its configuration itself, so that it has the form that it would generate."""
     # These take long to compile, and the steps for each node do not need them.
     from ..._kubeadm import command, config  # noqa: PLC0415
     from ..endpoint.certificate import node_document  # noqa: PLC0415
-    from ..endpoint.cluster import PROXY, PROXY_CONFIG, UPLOAD_SECONDS  # noqa: PLC0415
+    from ..endpoint.cluster import UPLOAD_SECONDS  # noqa: PLC0415
 
     stored = _stored(api)
-    wanted = network_settings.cluster_configuration(stored, move, final=final)
+    wanted = edit(stored)
     if wanted != stored:
         with command.config_file(node_document(api) + config.dump([wanted])) as path:
             command.run(runner, ["init", "phase", "upload-config", "kubeadm", "--config", path], UPLOAD_SECONDS)
+
+
+def _store(runner: Runner, api: ApiClient, move: Move, *, final: bool) -> None:
+    from ..endpoint.cluster import PROXY, PROXY_CONFIG  # noqa: PLC0415 - see store_configuration
+
+    store_configuration(runner, api, lambda stored: network_settings.cluster_configuration(stored, move, final=final))
     old = config_map_data(api, "kube-proxy").get(PROXY_KEY, "")
     new = network_settings.kube_proxy(old, move, final=final)
     if new != old:
@@ -314,6 +350,8 @@ def _store(runner: Runner, api: ApiClient, move: Move, *, final: bool) -> None:
 STEPS: dict[str, Callable[[Runner, ApiClient, Settings], bool]] = {
     "accept_addresses": accept_addresses,
     "wait_for_agents": wait_for_agents,
+    "wait_for_operator": wait_for_operator,
+    "remove_policy_controller": remove_policy_controller,
     "switch_node": switch_node,
     "require_unused": require_unused,
     "remove_network": remove_network,

@@ -19,7 +19,7 @@ from ..._core.runner import Runner
 from ..._host.firewall import netlink
 from ..._network.cni import bridge, policy_manifest
 from ..reset import act, firewall, mounts, ownership, plan, probe
-from .network_model import BRIDGE, CALICO, FLANNEL, INTERFACES, NETWORK_NAMES
+from .network_model import BRIDGE, CALICO, CILIUM, FLANNEL, INTERFACES, NETWORK_NAMES
 
 CNI_BINARIES = ("/opt/cni/bin", "/usr/lib/cni", "/usr/libexec/cni")
 FLANNEL_SUBNET = "/run/flannel/subnet.env"
@@ -68,7 +68,21 @@ TRACES = {
         sets="cali[46]0",
         protocol=ownership.CALICO_PROTOCOL,
     ),
+    CILIUM: Traces(
+        (
+            "/run/cilium",
+            "/sys/fs/bpf/cilium",
+            "/sys/fs/bpf/tc/globals/cilium_*",
+            "/etc/sysctl.d/99-zzz-override_cilium.conf",
+        ),
+        binaries=("cilium-cni",),
+        tunnels="cilium_",
+        rules="(OLD_)?CILIUM_|cilium(-feeder)?: ",
+        sets="cilium_",
+    ),
 }
+# The bridge of LXC begins with lxc too.
+POD_INTERFACES = {**INTERFACES, CILIUM: "lxc(_health|[0-9a-f]{12})$"}
 POLICIES = Traces(
     (policy_manifest.STATE, policy_manifest.MARKER),
     rules=policy_manifest.CHAINS,
@@ -76,10 +90,22 @@ POLICIES = Traces(
 )
 
 
+def pod_interfaces(runner: Runner, plugin: str) -> list[str]:
+    """Those from which the node receives the traffic of this network's pods."""
+    return list(filter(re.compile(POD_INTERFACES[plugin]).match, probe.interfaces(runner)))
+
+
+def remove_configurations(plugin: str, *, backup: bool = True, keep: str = "") -> None:
+    """Its CNI configurations. keep: one that is not its own."""
+    for path in probe.configurations():
+        if str(path) != keep and NETWORK_NAMES.get(ownership.pod_network(files.read_text(str(path)) or "")) == plugin:
+            files.remove(str(path), backup=backup)
+
+
 def remove_pod_state(runner: Runner, plugin: str) -> None:
     """The bridge or the interfaces of pods that have ended, and the addresses that host-local has given them."""
     name = next(name for name, owner in NETWORK_NAMES.items() if owner == plugin)
-    found = (one for one in probe.interfaces(runner) if one.startswith(INTERFACES[plugin]))
+    found = pod_interfaces(runner, plugin)
     _carry_out(
         runner, [*_steps(plan.INTERFACE, found), *_steps(plan.DELETE, [f"{ownership.CNI_STATE}/networks/{name}"])]
     )
@@ -102,9 +128,7 @@ def remove_all(runner: Runner, plugin: str, keep: str) -> None:
     traces = TRACES[plugin]
     if traces.unit and Path(bridge.UNIT).exists():
         act.stop(runner, [Step(plan.STOP, traces.unit, "", {"enabled": True})])
-    for path in probe.configurations():
-        if str(path) != keep and NETWORK_NAMES.get(ownership.pod_network(files.read_text(str(path)) or "")) == plugin:
-            files.remove(str(path), backup=True)
+    remove_configurations(plugin, keep=keep)
     remove_pod_state(runner, plugin)
     routes = [f"{to} proto {protocol}" for to, protocol in probe.routes(runner) if protocol == traces.protocol != ""]
     mounted = {path: mounts.below(probe.mounted(), path) for path in traces.paths}
@@ -124,6 +148,15 @@ def remove_policy_rules(runner: Runner) -> None:
     if Path(policy_manifest.MARKER).exists():
         _carry_out(runner, list(_traced_rules(runner, POLICIES, [])))
         _carry_out(runner, _steps(plan.DELETE, POLICIES.paths))
+
+
+def remove_proxy_rules(runner: Runner) -> bool:
+    """Those of every mode of kube-proxy, after its pod has ended. Returns whether there were any."""
+    from ..rollout import proxy_node  # noqa: PLC0415 - it takes long to compile, and no other step needs it
+
+    steps = list(proxy_node.leftovers(proxy_node.NO_MODE, probe.saved_rules(runner), netlink.tables(), ()))
+    _carry_out(runner, steps)
+    return bool(steps)
 
 
 def _tunnels(runner: Runner, traces: Traces) -> list[Step]:

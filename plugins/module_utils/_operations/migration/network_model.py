@@ -7,6 +7,9 @@ Another pod network: the agents of both run beside each other until the end, so 
 A CNI configuration that sorts first decides which of them a node's pods use. Calico avoids the nodes' pod CIDRs
 meanwhile. flannel replaces the routes of bridge, so it starts only on changed nodes.
 
+Cilium too starts only on changed nodes, where it takes over the pod CIDR from flannel. They reach each other through
+its tunnel, and the others through flannel's. Its own guide runs it everywhere, at the price of a second pod subnet.
+
 Other addresses: kube-controller-manager exits if a Node's pod CIDR is outside its subnet (NewCIDRRangeAllocator in
 pkg/controller/nodeipam/ipam/range_allocator.go). So it allocates none meanwhile, and the record has the new ones.
 """
@@ -17,17 +20,23 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any, TypedDict
 
-BRIDGE, FLANNEL, CALICO = "bridge", "flannel", "calico"
+BRIDGE, FLANNEL, CALICO, CILIUM = "bridge", "flannel", "calico", "cilium"
 # From which pod network to which.
-SUPPORTED = ((FLANNEL, CALICO), (BRIDGE, CALICO), (BRIDGE, FLANNEL))
-# On Nodes that have flannel beside bridge, or use Calico's new IP pools.
+SUPPORTED = ((FLANNEL, CALICO), (BRIDGE, CALICO), (BRIDGE, FLANNEL), (FLANNEL, CILIUM))
+# On Nodes that have flannel or Cilium beside the old network, use Calico's new IP pools, or have no kube-proxy.
 LABEL = "kubeops.io/migrated"
 ALLOCATE = "allocate-node-cidrs"
 MASK_FLAGS = ("node-cidr-mask-size", "node-cidr-mask-size-ipv4", "node-cidr-mask-size-ipv6")
 # Container runtimes use the first configuration in their directory.
 CHOICE_NAME = "00-kubeops-migration.conflist"
-# By the name in their CNI configuration.
-NETWORK_NAMES = {"kubeops-bridge": BRIDGE, "cbr0": FLANNEL, "k8s-pod-network": CALICO}
+# By the name in their CNI configuration. Cilium's has the name of the plugin that it is chained with.
+NETWORK_NAMES = {
+    "kubeops-bridge": BRIDGE,
+    "cbr0": FLANNEL,
+    "k8s-pod-network": CALICO,
+    "cilium": CILIUM,
+    "portmap": CILIUM,
+}
 # How the interfaces begin from which a node receives its pods' traffic.
 INTERFACES = {BRIDGE: "kubeops0", FLANNEL: "cni0", CALICO: "cali"}
 
@@ -97,6 +106,11 @@ class Move:
     def replaces_plugin(self) -> bool:
         """If not, the addresses change."""
         return self.plugin != self.unwanted["plugin"]
+
+    @property
+    def has_cilium(self) -> bool:
+        """Whether this is a change to Cilium, or its way back."""
+        return self.entry["new"]["plugin"] == CILIUM
 
     @property
     def renumbers(self) -> bool:

@@ -26,8 +26,9 @@ from ..._network.cni.node import FAMILIES
 from ..reset import act as reset_act
 from ..reset import ownership
 from ..reset import probe as reset_probe
-from . import network_leftovers, network_settings
-from .network_model import BRIDGE, CALICO, CHOICE_NAME, FLANNEL, INTERFACES, NETWORK_NAMES, Move
+from . import cilium_node, network_leftovers, network_settings
+from .cilium_node import LOOSE, RP_FILTER, STRICT
+from .network_model import BRIDGE, CALICO, CHOICE_NAME, CILIUM, FLANNEL, NETWORK_NAMES, Move
 
 Settings = Mapping[str, Any]
 
@@ -36,11 +37,11 @@ SERVICE = "kubeops-migration"
 UNIT = f"/etc/systemd/system/{SERVICE}.service"
 CONTROLLER_MANAGER = "kube-controller-manager"
 MANIFEST = str(static_pods.manifest(CONTROLLER_MANAGER))
-AGENTS = {FLANNEL: "kube-flannel", CALICO: "calico-node"}
-RP_FILTER = Path("/proc/sys/net/ipv4/conf")
+AGENTS = {FLANNEL: "kube-flannel", CALICO: "calico-node", CILIUM: "cilium-agent"}
 PROXY_CHAIN = "KUBE-POSTROUTING"
-STRICT, LOOSE = "1", "2"
 CONFIGURATION_SECONDS = 300.0
+# The node pulls the agent's image in this time.
+CILIUM_SECONDS = 600.0
 GRACE_SECONDS = 10
 # For the EndpointSlice controller, and for kube-proxy's minSyncPeriod of one second.
 WITHDRAW_SECONDS = 3
@@ -140,6 +141,9 @@ def _commands(runner: Runner, move: Move) -> Iterator[tuple[str, str]]:
                     yield f"-{nat} -N {target}", "/bin/true"
                 rule = f"POSTROUTING -s {source} -d {destination} -m mark --mark 0/0xffff -j {target}"
                 yield f"{nat} -I {rule}", f"{nat} -D {rule}"
+    if move.has_cilium:
+        yield from cilium_node.commands(runner, move.entry["old"])
+        return
     # A request may arrive through one network, and its reply leave through the other. The kernel uses the higher of
     # the values for all and for the interface: Documentation/networking/ip-sysctl.rst.
     modes = {path.parent.name: (files.read_text(str(path)) or "").strip() for path in RP_FILTER.glob("*/rp_filter")}
@@ -163,27 +167,39 @@ def leave(runner: Runner, settings: Settings) -> bool:
 
     The container runtime releases a pod's address with the configuration that is active at that moment
     (teardownPodNetwork in containerd's internal/cri/server/sandbox_stop.go), so this comes before any other change.
-    With new addresses, the network's agent stops too, because it reads them only when it starts.
+    With new addresses, the network's agent stops too, because it reads them only when it starts. On the way back from
+    Cilium, both agents stop: flanneld sets the routes that Cilium has replaced when it starts again.
     """
     move = Move.of(settings)
-    if move.replaces_plugin:
+    cilium_node.show_configurations()
+    if move.replaces_plugin and move.plugin != CILIUM:
         _required_configuration(move.plugin, CONFIGURATION_SECONDS)
+    stopping = [] if move.replaces_plugin else [move.plugin]
+    stopping += [CILIUM, move.plugin] if move.has_cilium else []
+    stop_pods(runner, [AGENTS[plugin] for plugin in stopping if plugin in AGENTS], any_plugin=move.replaces_plugin)
+    return True
+
+
+def stop_pods(runner: Runner, agent_names: Collection[str], *, any_plugin: bool) -> None:
+    """Stop the kubelet, the pods in the pod network, and then these containers.
+
+    any_plugin: a stand-in may release the pods' addresses if the active plugin fails.
+    """
     with journal.exclusive(LOCK_SECONDS):
         kubelet_unit.stop(runner)
-        runtime, agent = cri.local(), "" if move.replaces_plugin else AGENTS.get(move.plugin)
+        runtime = cri.local()
         own = [one for one in runtime.sandboxes() if one.ready and not runtime.uses_host_network(one.id)]
         pods = {(one.namespace, one.name) for one in own}
         running = [one for one in runtime.containers() if one.running]
         ending = [one for one in running if (one.namespace, one.pod) in pods]
-        agents = [one for one in running if one.name == agent]
+        agents = [one for one in running if one.name in agent_names]
         _withdraw({*pods, *((one.namespace, one.pod) for one in agents)})
         # Errors do not matter here, because stopping a sandbox kills what is left in it.
         side_by_side.read({one.id: partial(runtime.stop_container, one.id, GRACE_SECONDS) for one in ending})
         for sandbox in own:
-            _stop_sandbox(runtime, sandbox.id, move)
+            _stop_sandbox(runtime, sandbox.id, any_plugin=any_plugin)
         for container in agents:
             runtime.stop_container(container.id, GRACE_SECONDS)
-    return True
 
 
 def _withdraw(pods: Collection[tuple[str, str]]) -> None:
@@ -195,12 +211,12 @@ def _withdraw(pods: Collection[tuple[str, str]]) -> None:
     time.sleep(WITHDRAW_SECONDS if pods else 0)
 
 
-def _stop_sandbox(runtime: cri.Client, sandbox: str, move: Move) -> None:
+def _stop_sandbox(runtime: cri.Client, sandbox: str, *, any_plugin: bool) -> None:
     """The way back must not need the plugin that is broken."""
     try:
         runtime.stop_sandbox(sandbox)
     except KubeopsError:
-        if not move.replaces_plugin:
+        if not any_plugin:
             raise
         files.write_atomic(CHOICE, reset_act.STAND_IN_TEXT)
         clock.watch(partial(runtime.stop_sandbox, sandbox), lambda _done: True, reset_act.NETWORK_SECONDS)
@@ -210,6 +226,14 @@ def join(runner: Runner, settings: Settings) -> bool:
     """Give the node the wanted network, and start its kubelet, which starts the pods again."""
     move = Move.of(settings)
     with journal.exclusive(LOCK_SECONDS):
+        if move.plugin == CILIUM:
+            network_leftovers.remove_pod_state(runner, move.unwanted["plugin"])
+            network_leftovers.remove_configurations(CILIUM, backup=False)
+            files.write_atomic(CHOICE, start_with_cilium(runner))
+            return True
+        if move.has_cilium:  # its route to the node's pod CIDR would hide that of flannel's bridge
+            network_leftovers.remove_all(runner, CILIUM, keep=CHOICE)
+            cilium_node.restore_kernel(runner)
         if move.replaces_plugin:
             network_leftovers.remove_pod_state(runner, move.unwanted["plugin"])
             files.write_atomic(CHOICE, _required_configuration(move.plugin, 0))
@@ -221,6 +245,15 @@ def join(runner: Runner, settings: Settings) -> bool:
     return True
 
 
+def start_with_cilium(runner: Runner) -> str:
+    """Start the kubelet, and return the CNI configuration that Cilium's agent writes when it starts."""
+    cilium_node.hide_configurations()
+    kubelet_unit.start(runner)
+    found = _required_configuration(CILIUM, CILIUM_SECONDS)
+    cilium_node.show_configurations()
+    return found
+
+
 def _renumber_bridge(ranges: list[str], name: str) -> None:
     current = json.loads(files.read_text(bridge.CONFLIST) or "{}").get("plugins", [{}])[0]
     files.write_atomic(bridge.CONFLIST, bridge.conflist(bridge.Node(name, (), tuple(ranges)), current.get("mtu", 0)))
@@ -229,8 +262,7 @@ def _renumber_bridge(ranges: list[str], name: str) -> None:
 def require_switched(runner: Runner, settings: Settings) -> bool:
     """Raise KubeopsError if pods have started in the old network: cri-dockerd reads a new configuration late."""
     move = Move.of(settings)
-    old = INTERFACES[move.unwanted["plugin"]]
-    if move.replaces_plugin and (found := [name for name in reset_probe.interfaces(runner) if name.startswith(old)]):
+    if move.replaces_plugin and (found := network_leftovers.pod_interfaces(runner, move.unwanted["plugin"])):
         raise KubeopsError(
             f"pods on this node still use {move.unwanted['plugin']}",
             f"it has the interface {found[0]}",
@@ -256,9 +288,10 @@ def clean(runner: Runner, settings: Settings) -> bool:
     move, changed = Move.of(settings), Path(UNIT).exists()
     if move.replaces_plugin:
         network_leftovers.remove_all(runner, move.unwanted["plugin"], keep=CHOICE)
-        if move.plugin == CALICO:
+        if move.plugin in (CALICO, CILIUM):
             network_leftovers.remove_policy_rules(runner)
         files.remove(CHOICE)
+        cilium_node.remove_excluded(move.unwanted["plugin"])
     if changed:
         runner.run(["systemctl", "disable", "--now", SERVICE])
         files.remove(UNIT)

@@ -23,15 +23,17 @@ RUNTIME_NODE = ("switch_runtime", "clean_runtime")
 NETWORK_NODE = (
     "prepare_network", "leave_network", "join_network", "require_network", "controller_manager", "clean_network",
 )  # fmt: skip
-ON_NODE = ("record", "mark", *CGROUP_VERSION, *RUNTIME_NODE, *NETWORK_NODE)
+PROXY_NODE = ("leave_proxy", "join_proxy", "clean_proxy")
+ON_NODE = ("record", "mark", *CGROUP_VERSION, *RUNTIME_NODE, *NETWORK_NODE, *PROXY_NODE)
 
 SERVICES = ("add_service_subnets", "expose_test_pods", "remove_service_subnets")
 RUNTIME_CLUSTER = ("annotate_runtime", "store_cgroup_driver")
 NETWORK_CLUSTER = (
     "accept_addresses", "wait_for_agents", "switch_node", "require_unused", "remove_network", "keep_addresses",
-    "clean_cluster",
+    "clean_cluster", "wait_for_operator", "remove_policy_controller",
 )  # fmt: skip
-IN_CLUSTER = ("restore_nodes", "wait_for_node", *SERVICES, *RUNTIME_CLUSTER, *NETWORK_CLUSTER)
+PROXY_CLUSTER = ("accept_proxies", "switch_proxy", "keep_proxy")
+IN_CLUSTER = ("restore_nodes", "wait_for_node", *SERVICES, *RUNTIME_CLUSTER, *NETWORK_CLUSTER, *PROXY_CLUSTER)
 
 
 class NodeState(TypedDict):
@@ -67,6 +69,10 @@ def on_node(step: str, runner: Runner, settings: Settings) -> bool:
         from . import runtime_node
 
         return runtime_node.STEPS[step](runner, settings)
+    if step in PROXY_NODE:
+        from . import kube_proxy
+
+        return kube_proxy.STEPS[step](runner, settings)
     from . import network_node
 
     return network_node.STEPS[step](runner, settings)
@@ -88,6 +94,10 @@ def in_cluster(step: str, runner: Runner, api: ApiClient, settings: Settings) ->
         from . import runtime_node
 
         return runtime_node.CLUSTER_STEPS[step](runner, api, settings)
+    if step in PROXY_CLUSTER:
+        from . import kube_proxy
+
+        return kube_proxy.CLUSTER_STEPS[step](runner, api, settings)
     from . import network_cluster
 
     return network_cluster.STEPS[step](runner, api, settings)
@@ -110,10 +120,11 @@ def node_state(runner: Runner, settings: Settings) -> NodeState:
 
 def cluster_state(runner: Runner, api: ApiClient, settings: Settings) -> ClusterState:
     """Observe the cluster."""
-    from . import network_cluster, runtime_probe, services
+    from . import kube_proxy, network_cluster, runtime_probe, services
 
     observers: dict[str, Callable[[Runner, ApiClient, Settings], Mapping[str, Any]]] = {
         "network": network_cluster.observe,
+        "kube_proxy": kube_proxy.observe,
         "cgroup_driver": runtime_probe.observe_cluster,
         "services": services.observe,
     }

@@ -38,7 +38,9 @@ _IPTABLES = (
     r"filter KUBE-(EXTERNAL-)?SERVICES|\w+ KUBE-(NODEPORTS|PROXY-CANARY)|nat KUBE-(SVC|SVL|SEP|EXT|FW|XLB)-[A-Z2-7]{16}"
 )
 _IPVS = r"\w+ KUBE-(NODE-PORT|LOAD-BALANCER|IPVS-FILTER|IPVS-OUT-FILTER|SOURCE-RANGES-FIREWALL)"
-UNUSED_CHAINS = {"iptables": _IPVS, "ipvs": _IPTABLES, "nftables": f"{_BOTH}|{_IPTABLES}|{_IPVS}"}
+_ALL = f"{_BOTH}|{_IPTABLES}|{_IPVS}"
+NO_MODE = "no"  # of a node without kube-proxy
+UNUSED_CHAINS = {"iptables": _IPVS, "ipvs": _IPTABLES, "nftables": _ALL, NO_MODE: _ALL}
 # Each connection goes to a random endpoint.
 CONNECTIONS = 5
 

@@ -18,7 +18,7 @@ from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import some
 from ....module_utils._health.verify.model import VERIFIED_NETWORK
 from ....module_utils._kubeadm.upgrade_rollback import SOCKET_ANNOTATION
-from ....module_utils._operations.migration.network_model import BRIDGE, CALICO, FLANNEL, LABEL, SUPPORTED
+from ....module_utils._operations.migration.network_model import BRIDGE, CALICO, CILIUM, FLANNEL, LABEL, SUPPORTED
 from ....module_utils._operations.migration.record import NODES
 from ....module_utils._operations.rebuild import stored
 from ....module_utils._operations.restored.installed import Installed
@@ -39,7 +39,7 @@ def pod_networks(values: Values) -> list[str]:
     """Those that a migration knows. bridge has no objects, but its Nodes have passed a verification with it."""
     names = [key.rpartition(b"/")[2].decode() for key in values if key.startswith(stored.DAEMON_SETS)]
     tested = (node.annotations.get(VERIFIED_NETWORK, "").split() for node in stored.node_objects(values).values())
-    found = [plugin for plugin in (FLANNEL, CALICO) if any(plugin in name for name in names)]
+    found = [plugin for plugin in (FLANNEL, CALICO, CILIUM) if any(plugin in name for name in names)]
     return found or [BRIDGE] * any(words[:1] == [BRIDGE] for words in tested)
 
 
@@ -49,7 +49,7 @@ def check(values: Values, machines: Sequence[Installed], present: Present, comma
     Without a migration, nothing is refused: the snapshot may be what undoes the difference.
     """
     unfinished = of_records(machine["migration"] for machine in machines)
-    if unfinished and unfinished.network:
+    if unfinished and (unfinished.network or unfinished.replaces_proxy):
         _refuse(
             list(_during(values, unfinished, present)),
             f"use a snapshot that was taken since the migration last changed a node. {OBJECTS}. If etcd has lost its "

@@ -19,6 +19,7 @@ from ....module_utils._operations.migration.network_model import (
     ALLOCATE,
     BRIDGE,
     CALICO,
+    CILIUM,
     FLANNEL,
     MASK_FLAGS,
     Entry,
@@ -26,11 +27,12 @@ from ....module_utils._operations.migration.network_model import (
     Ranges,
     Side,
 )
+from ....module_utils._operations.migration.record import FINISH
 from ..._inventory.model import as_int, networks_or_none
 from ..._inventory.suggestions import NODE_PREFIX
 from ..._run.host import Host
 from ..create import cluster
-from . import network_rules, pod_ranges
+from . import cilium_rules, network_rules, pod_ranges
 from .model import Part, Scene, Work, not_set, work
 
 KIND = "network"
@@ -68,6 +70,9 @@ def plan(scene: Scene) -> Part:
         findings = list(_other_values(scene, entry, wanted))
     move = Move(entry, not _same(wanted, entry["old"]), masks)
     nodes = {name: [line] for name in scene.nodes if (line := _node_work(scene, state, move, name))}
+    if move.plugin == CILIUM:
+        findings += cilium_rules.inventory(scene.host, state, entry)
+        findings += cilium_rules.policies(scene.host, state, entry) if nodes else ()
     return Part(
         entry=entry,
         wanted=move.wanted,
@@ -77,7 +82,7 @@ def plan(scene: Scene) -> Part:
         stops_static_pods=False,
         before=list(_before(move)),
         after=list(_after(move)),
-        findings=[*findings, *(network_rules.policies(state, move) if nodes else ())],
+        findings=[*findings, *(network_rules.policies(state, move) if nodes and not move.has_cilium else ())],
     )
 
 
@@ -87,6 +92,9 @@ def _switches(move: Move) -> dict[str, bool]:
     return {
         "deploys": move.replaces_plugin and move.forward,
         "replaces_plugin": move.replaces_plugin,
+        "has_cilium": move.has_cilium,
+        # Otherwise the node's API objects change while its kubelet is stopped.
+        "starts_agent_first": move.replaces_plugin and not move.has_cilium,
         "renumbers": move.renumbers,
         "holds_agents": move.forward and move.renumbers and move.plugin == CALICO,
         "keeps_bridge": move.plugin == BRIDGE,
@@ -217,8 +225,10 @@ def _node_work(scene: Scene, state: State, move: Move, host: str) -> Work | None
     if move.replaces_plugin:
         active = scene.nodes[host]["kinds"][KIND]["active"]
         change = f"move its pods to {move.plugin}"
-        if active == FLANNEL == move.plugin and move.forward and node and not node["labelled"]:
-            return work(change, "a restore of etcd has taken flannel off it", NODE_SECONDS)
+        finishing = scene.record and scene.record["phase"] == FINISH  # which removes the labels
+        needs_label = move.forward and move.plugin in (FLANNEL, CILIUM) and not finishing
+        if needs_label and active == move.plugin and node and not node["labelled"]:
+            return work(change, f"a restore of etcd has taken {active} off it", NODE_SECONDS)
         return work(change, f"they use {active or 'no pod network'}", NODE_SECONDS) if active != move.plugin else None
     if ranges and node and node["pod_cidrs"] != ranges:
         change = (
@@ -246,6 +256,9 @@ def _before(move: Move) -> Iterator[Work]:
 
 def _after(move: Move) -> Iterator[Work]:
     last = "from here on, the old values no longer lead back"
+    if move.plugin == CILIUM:
+        change = "restart Cilium's agents with the inventory's values, one node at a time"
+        yield work(change, "they then enforce NetworkPolicies", 120)
     if move.replaces_plugin:
         old = move.unwanted["plugin"]
         objects = move.entry["objects"].get(old, ())

@@ -13,8 +13,17 @@ from ....module_utils._network.cni import calico, vxlan
 from ....module_utils._operations.migration.calico_pools import ALL
 from ....module_utils._operations.migration.flannel_settings import PORT
 from ....module_utils._operations.migration.network_cluster import State
-from ....module_utils._operations.migration.network_model import BRIDGE, CALICO, FLANNEL, SUPPORTED, Entry, Move, Side
-from . import pod_ranges, replaced_settings
+from ....module_utils._operations.migration.network_model import (
+    BRIDGE,
+    CALICO,
+    CILIUM,
+    FLANNEL,
+    SUPPORTED,
+    Entry,
+    Move,
+    Side,
+)
+from . import cilium_rules, pod_ranges, replaced_settings
 from .model import Scene
 
 CNI, SUBNET = "kubeops_cni", "kubeops_pod_subnet"
@@ -28,19 +37,30 @@ def unsupported(scene: Scene, state: State, old: Side, new: Side) -> Iterator[Fi
     """Changes that a migration does not make."""
     before, after = old["plugin"] or "an unknown pod network", new["plugin"]
     subnet, keep = ",".join(new["subnets"]), f"set it back to {','.join(old['subnets'])}"
-    if "cilium" in (before, after):
-        message = "migrate_cluster changes neither to Cilium, nor a cluster that has it"
-        fix = f"put the old values back, and follow Cilium's guide: {CILIUM_GUIDE}"
-        yield Finding("migration.network", ERROR, message, fix, CLUSTER)
+    if (before, after) == (CALICO, CILIUM):
+        message = (
+            "the cluster has Calico, which migrate_cluster does not replace. Its own policies, BGP peers and "
+            "encryption would have no equivalent"
+        )
+        fix = f"set it back to calico or none. To migrate by hand, follow Cilium's guide: {CILIUM_GUIDE}"
+        yield Finding("migration.network", ERROR, message, fix, variable=CNI, value=after)
+    elif (before, after) == (BRIDGE, CILIUM):
+        message = "the cluster has bridge, but a migration to Cilium starts from flannel"
+        fix = "set it to flannel and run migrate_cluster; then set it to cilium, and run migrate_cluster again"
+        yield Finding("migration.network", ERROR, message, fix, variable=CNI, value=after)
+    elif before == after == CILIUM:
+        message = "the addresses of a cluster with Cilium cannot be changed"
+        yield Finding("migration.network", ERROR, message, keep, variable=SUBNET, value=subnet)
     elif old["plugin"] == after and (after not in (BRIDGE, FLANNEL, CALICO) or scene.host["kubeops_cni"] != after):
         message = f"the addresses of {before} cannot be changed, because this collection does not manage it"
         own = f", or set {CNI} to {after} and run create_cluster first" if after in (FLANNEL, CALICO) else ""
         yield Finding("migration.network", ERROR, message, keep + own, variable=SUBNET, value=subnet)
     elif old["plugin"] != after and (before, after) not in SUPPORTED:
         message = (
-            f"the cluster has {before}; a migration goes from flannel or bridge to calico, or from bridge to flannel"
+            f"the cluster has {before}; a migration goes from bridge to flannel or calico, or from flannel to calico "
+            "or cilium"
         )
-        same = before if before in (BRIDGE, FLANNEL, CALICO) else "none"
+        same = before if before in (BRIDGE, FLANNEL, CALICO, CILIUM) else "none"
         yield Finding("migration.network", ERROR, message, f"set it to {same}", variable=CNI, value=after)
     elif old["plugin"] != after and old["subnets"] != new["subnets"]:
         message = "the pod network and the pod subnet cannot change in the same migration"
@@ -76,7 +96,10 @@ def obstacles(scene: Scene, state: State, entry: Entry) -> Iterator[Finding]:
         yield from _configurations(scene, entry["old"]["plugin"])
         if entry["new"]["plugin"] == CALICO:
             yield from _calico(scene, state, entry)
-            yield from _isolated_dns(state)
+            yield from _isolated_dns(state, "Calico")
+        elif entry["new"]["plugin"] == CILIUM:
+            yield from cilium_rules.obstacles(state)
+            yield from _isolated_dns(state, "Cilium")
         return
     yield from _routes(scene, entry)
     yield from _pools(state, entry)
@@ -99,13 +122,14 @@ def obstacles(scene: Scene, state: State, entry: Entry) -> Iterator[Finding]:
             yield Finding("migration.finalizer", ERROR, message, fix, (name,))
 
 
-def _isolated_dns(state: State) -> Iterator[Finding]:
+def _isolated_dns(state: State, plugin: str) -> Iterator[Finding]:
     """Policies add up, so one that allows something may be enough. The test of each node shows whether it is."""
     for direction in ("Ingress", "Egress"):
         own = {one["name"]: one["dns"][direction] for one in state["policies"] if direction in one["dns"]}
         if own and not any(own.values()):
-            message = f"Calico would enforce {some(list(own))}, which denies all {direction.lower()} of CoreDNS"
-            fix = "delete that NetworkPolicy, or add one that allows the traffic of CoreDNS and calico-kube-controllers"
+            message = f"{plugin} would enforce {some(list(own))}, which denies all {direction.lower()} of CoreDNS"
+            also = " and calico-kube-controllers" if plugin == "Calico" else ""
+            fix = f"delete that NetworkPolicy, or add one that allows the traffic of CoreDNS{also}"
             yield Finding("migration.network_policies", ERROR, message, fix, CLUSTER)
 
 

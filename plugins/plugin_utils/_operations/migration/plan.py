@@ -15,7 +15,7 @@ from ....module_utils._operations.migration.record import BEGIN, FINISH, NODES, 
 from ..._run import commands
 from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
-from . import cgroup_driver, cgroup_version, network, runtime, services
+from . import cgroup_driver, cgroup_version, kube_proxy, network, runtime, services
 from .model import Part, Scene, Work
 
 # In the order in which a node gets them.
@@ -23,12 +23,14 @@ KINDS: dict[str, Callable[[Scene], Part]] = {
     "runtime": runtime.plan,
     "cgroup_driver": cgroup_driver.plan,
     "network": network.plan,
+    "kube_proxy": kube_proxy.plan,
     "services": services.plan,
     "cgroup_version": cgroup_version.plan,
 }
 # What a kind wants to know of the cluster, beyond what is always observed.
 QUESTIONS: dict[str, Callable[[Host], Mapping[str, Any]]] = {
     "network": network.questions,
+    "kube_proxy": kube_proxy.questions,
 }
 
 

@@ -37,7 +37,7 @@ def findings(host: Host, state: State, entry: Entry) -> Iterator[Finding]:
         yield from _pools(host, state, entry)
 
 
-def _loss(host: Host, rule: str, message: str, fix: str) -> Finding:
+def loss(host: Host, rule: str, message: str, fix: str) -> Finding:
     """An error until the user has given a reason for this very rule."""
     if reason := (host.get("plan_upgrade_skip") or {}).get(rule):
         return Finding(rule, WARNING, message, f"none needed: you have accepted it ({reason})", CLUSTER)
@@ -51,22 +51,22 @@ def _flannel(host: Host, state: State, plugin: str) -> Iterator[Finding]:
     moved = [name for name, node in state["nodes"].items() if set(node["tunnel_ends"]) - set(node["addresses"])]
     wanted = _of_manifest(host) if plugin == FLANNEL and (live or moved) else {}
     lost = {name: value for name, value in live.items() if wanted.get(name) != value}
-    successor = "Calico" if plugin == CALICO else "the inventory's manifest"
-    keep = "set kubeops_cni back to flannel" if plugin == CALICO else "set cni_manifest to a manifest that has it"
+    successor = "the inventory's manifest" if plugin == FLANNEL else plugin.capitalize()
+    keep = "set cni_manifest to a manifest that has it" if plugin == FLANNEL else "set kubeops_cni back to flannel"
     if lost.get(TYPE, "vxlan") not in PLAIN_BACKENDS:
         backend = lost.pop(TYPE)
         found = "flannel's backend could not be read" if backend == UNKNOWN else f"flannel has the backend {backend}"
         message = f"{found}. With {successor}, traffic between pods on different nodes is not encrypted"
-        yield _loss(host, "migration.encryption", message, keep)
+        yield loss(host, "migration.encryption", message, keep)
     chosen = [name for name in INTERFACE if lost.pop(name, None) is not None]
-    if moved and (chosen or plugin == CALICO or (wanted.keys() - live.keys()) & set(INTERFACE)):
+    if moved and (chosen or plugin != FLANNEL or (wanted.keys() - live.keys()) & set(INTERFACE)):
         message = (
             f"flannel sends pod traffic to other addresses than the node IPs of {some(moved)}. With {successor}, it "
             "leaves that network, which may be a private one or a VPN"
         )
         fix = "make those addresses the node IPs first (kubeops_node_ip)"
         detected = Finding("migration.settings", WARNING, message, fix, CLUSTER)
-        yield _loss(host, "migration.interface", message, fix) if chosen else detected
+        yield loss(host, "migration.interface", message, fix) if chosen else detected
     if lost:
         message = f"these settings of flannel are not carried over to {successor}: {flannel_settings.listed(lost)}"
         fix = f"check that nothing depends on them; otherwise, {keep}"
@@ -117,6 +117,6 @@ def _differences(host: Host, pool: Mapping[str, Any], model: Mapping[str, Any], 
     ]
     message = f"new IP pools get the settings of {model['cidr']}; {pool['cidr']} differs in {', '.join(lost)}"
     if retired and set(lost) - set(POOL_TRANSPORT):
-        yield _loss(host, "migration.pool_settings", f"{message}, and is deleted", "give both pools the same settings")
+        yield loss(host, "migration.pool_settings", f"{message}, and is deleted", "give both pools the same settings")
     elif lost:
         yield Finding("migration.settings", WARNING, message, "check that these settings suit all pods", CLUSTER)

@@ -69,7 +69,7 @@ def _judged(seen: Seen, limits: Limits) -> Check:
 
 
 def _is_migrating(seen: Seen) -> bool:
-    return bool(seen.migration and seen.migration.network)
+    return bool(seen.migration and (seen.migration.network or seen.migration.replaces_proxy))
 
 
 def _after_a_loss(copies: Sequence[Copy], age: str, seen: Seen, limits: Limits) -> Check:

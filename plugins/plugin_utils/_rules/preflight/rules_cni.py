@@ -64,6 +64,18 @@ def kube_proxy(observed: Observed, __: Thresholds) -> Iterator[Finding]:
         yield Finding("network.kube_proxy", ERROR, message, fix, variable="kubeops_cni", value=plugin)
 
 
+def dropped_kube_proxy(observed: Observed, __: Thresholds) -> Iterator[Finding]:
+    """Cilium would take over Services without a drain, and kube-proxy would stay. The user's own value opts out."""
+    inventory, addons = observed.inventory, observed.inventory.value("kubeops_addons")
+    follows = inventory.value("kubeops_cni") == "cilium" and not inventory.is_given("cni_manifest")
+    follows = follows and "kubeProxyReplacement" not in str(inventory.value("kubeops_cilium"))
+    has_both = "cilium" in observed.live_networks and observed.proxy_server
+    if follows and has_both and isinstance(addons, list) and "kube-proxy" not in addons and not observed.migrating:
+        fix = f"put kube-proxy back; {MIGRATE}. If only its ConfigMap in kube-system is left, delete that"
+        message = "lacks kube-proxy, which the cluster has"
+        yield Finding("network.kube_proxy", ERROR, message, fix, variable="kubeops_addons", value=str(addons))
+
+
 def second_network(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """Only a migration removes the old one. What the user's own manifest installs is unknown, so that is a warning."""
     plugin, running = observed.inventory.value("kubeops_cni"), observed.live_networks
@@ -184,4 +196,13 @@ def _dual_stack_flannel(observed: Observed) -> bool:
     return observed.inventory.value("kubeops_cni") == "flannel" and len(subnets) > 1
 
 
-RULES = (host_ports, kube_proxy, second_network, service_subnets, cilium_kernel, added_family, flannel_addresses)
+RULES = (
+    host_ports,
+    kube_proxy,
+    dropped_kube_proxy,
+    second_network,
+    service_subnets,
+    cilium_kernel,
+    added_family,
+    flannel_addresses,
+)

@@ -38,6 +38,21 @@
         function: migration/steps.py:deploy_network
         inputs: {nodes: "{{ __migrate_cluster_state.state.kinds.network.nodes }}"}
       run_once: true
+      when: not __migrate_cluster_network.has_cilium
+
+    - name: Install Cilium's chart, with an agent only on changed nodes
+      kubeops.cluster.node_step:
+        function: migration/cilium_release.py:install
+        inputs: {settings: "{{ __migrate_cluster_network }}"}
+      run_once: true
+      when: __migrate_cluster_network.has_cilium
+
+    - name: Wait for Cilium's operator
+      kubeops.cluster.node_step:
+        function: migration/steps.py:in_cluster
+        options: {step: wait_for_operator}
+      run_once: true
+      when: __migrate_cluster_network.has_cilium
 
 - name: Let kube-proxy and the pod network use the addresses of both states
   kubeops.cluster.node_step:

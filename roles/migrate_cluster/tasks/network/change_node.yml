@@ -8,18 +8,18 @@
       kubeops.cluster.node_step:
         function: migration/steps.py:in_cluster
         options: {step: switch_node, settings: "{{ __migrate_cluster_settings }}"}
-      when: __migrate_cluster_network.replaces_plugin
+      when: __migrate_cluster_network.starts_agent_first
 
     - name: Stop the kubelet and the node's remaining pods
       kubeops.cluster.migration:
         step: leave_network
         settings: "{{ __migrate_cluster_settings }}"
 
-    - name: Give the node's API objects the wanted addresses
+    - name: Give the node's API objects the wanted network and addresses
       kubeops.cluster.node_step:
         function: migration/steps.py:in_cluster
         options: {step: switch_node, settings: "{{ __migrate_cluster_settings }}"}
-      when: not __migrate_cluster_network.replaces_plugin
+      when: not __migrate_cluster_network.starts_agent_first
 
     - name: Restart the node's remaining pods in the wanted network
       kubeops.cluster.migration:
@@ -32,3 +32,8 @@
         name: kubelet
         state: started
       when: __migrate_cluster_joined is undefined or __migrate_cluster_joined is failed
+
+# An API server must reach its webhooks when it returns to the load balancers.
+- name: Wait for the agent that was started with the kubelet
+  ansible.builtin.import_tasks: ../wait_for_node.yml
+  when: __migrate_cluster_network.has_cilium

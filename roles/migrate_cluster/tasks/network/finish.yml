@@ -1,5 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+- name: Uninstall Cilium's chart on the way back
+  kubeops.cluster.node_step: {function: "migration/cilium_release.py:uninstall"}
+  run_once: true
+  when: __migrate_cluster_network.has_cilium and not __migrate_cluster_network.forward
+
 - name: Delete the old pod network's objects
   kubeops.cluster.node_step:
     function: migration/steps.py:in_cluster
@@ -13,6 +18,19 @@
   kubeops.cluster.node_step: {function: "create/network_rollout.py:apply_pod_network"}
   run_once: true
   when: __migrate_cluster_network.deploys or not __migrate_cluster_network.replaces_plugin
+
+# After the old agents have ended, because each restarted agent takes back the routes that they may have replaced.
+- name: Let Cilium enforce NetworkPolicies
+  when: __migrate_cluster_network.plugin == 'cilium'
+  run_once: true
+  block:
+    - name: Deploy Cilium's chart as create_cluster does
+      kubeops.cluster.node_step: {function: "charts/cilium_rollout.py:apply"}
+
+    - name: Delete the controller that has enforced NetworkPolicies
+      kubeops.cluster.node_step:
+        function: migration/steps.py:in_cluster
+        options: {step: remove_policy_controller}
 
 - name: Give kubeadm, kube-proxy and the pod network only the wanted addresses
   kubeops.cluster.node_step:

@@ -14,7 +14,7 @@ from dataclasses import replace
 from .....module_utils._core.finding import counted, some
 from .....module_utils._health.diagnosis.live.model import Workload
 from .....module_utils._health.diagnosis.workloads import OS_LABEL
-from .....module_utils._operations.migration.network_model import LABEL
+from .....module_utils._operations.migration.network_model import CILIUM, LABEL
 from .. import rules_job
 from ..model import CLUSTER, LIKELY, Cause
 from ..remedy import CREATE_CLUSTER, Command, Fix, kubectl, playbook, query
@@ -77,8 +77,9 @@ def _excluded(scene: Scene, one: Workload, workloads: Sequence[Workload]) -> Ite
         *(other["excluded"] for other in same if other["selector"].get(OS_LABEL) != "windows")
     )
     nodes = [node for node in scene.nodes if node.name in left_out and not scene.seen.pods_on(node, one["app"])]
-    if scene.seen.migration and LABEL in one["selector"]:  # flannel starts on each node in its turn
-        nodes = [node for node in nodes if FLANNEL in configuration(node)]
+    if scene.seen.migration and LABEL in one["selector"]:  # the new network starts on each node in its turn
+        plugin = CILIUM if CILIUM in one["app"] else FLANNEL
+        nodes = [node for node in nodes if plugin in configuration(node)]
     if not nodes or (one["app"] == PROXY and not scene.seen.pods(PROXY)):
         return  # rules_objects.py compares kube-proxy's DaemonSet with kubeadm's
     if scene.seen.pods("cilium") and one["app"] != "cilium" and not scene.fails_anywhere(*ANY):

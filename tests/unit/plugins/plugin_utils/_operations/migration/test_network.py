@@ -24,16 +24,17 @@ POOL = {"cidr": SUBNET, "nodeSelector": "all()", "blockSize": 26}
 MASK = {"kubeops_controller_manager_extra_args": {"node-cidr-mask-size": 25}}
 
 
-def planned(running="flannel", *, stored=None, cluster=None, nodes=None, hosts=HOSTS, **inventory):
-    """nodes: by host, what differs in its observation, or in that of its Node."""
+def planned(running="flannel", *, stored=None, cluster=None, nodes=None, hosts=HOSTS, proxy=None, **inventory):
+    """nodes: by host, what differs in its observation, or in that of its Node. proxy: the same of kube-proxy."""
     own = {name: (nodes or {}).get(name, {}) for name in HOSTS}
     given = {"kubeops_cni": running, "kubeops_pod_subnet": SUBNET, **inventory}
     roles = {"kubeops_cni": given["kubeops_cni"] or "flannel", "kubeops_pod_subnet": given["kubeops_pod_subnet"]}
-    host = Host({**given, **roles, "inventory_hostname": "cp1", "hostvars": dict.fromkeys(HOSTS, given)})
+    run = {"inventory_hostname": "cp1", "hostvars": dict.fromkeys(HOSTS, given), "groups": {"control_plane": ["cp1"]}}
+    host = Host({"cni_manifest": "", "kubeops_endpoint": "10.0.0.100:6443", **given, **roles, **run})
     node = {"addresses": [], "labelled": False, "finalizers": [], "tunnel_ends": []}
     state = {
         "networks": [running], "subnet": SUBNET, "flags": {}, "detect_local": "", "policies": [], "absent": [],
-        "enforced": False,
+        "enforced": False, "cilium": {"defined": False, "tunnel_port": ""},
         "nodes": {name: {**node, "pod_cidrs": [f"10.244.{at}.0/24"], **own[name]} for at, name in enumerate(HOSTS)},
         "pools": [POOL] if running == "calico" else [], "flannel": FLANNEL, "flannel_settings": {}, **(cluster or {}),
     }  # fmt: skip
@@ -42,8 +43,9 @@ def planned(running="flannel", *, stored=None, cluster=None, nodes=None, hosts=H
         name: {"name": name, "pending": own[name].get("pending", []), "kinds": {"network": {**seen, **own[name]}}}
         for name in hosts
     }
-    scene = Scene(host, states, {"nodes": list(HOSTS), "kinds": {"network": state}}, stored)
-    return plan.combined(scene, {"network": network.plan(scene)})
+    proxy = {"runs": True, "mode": "", "settings": [], "sctp": [], "balanced": [], **(proxy or {})}
+    scene = Scene(host, states, {"nodes": list(HOSTS), "kinds": {"network": state, "kube_proxy": proxy}}, stored)
+    return plan.combined(scene, {kind: plan.KINDS[kind](scene) for kind in ("network", "kube_proxy")})
 
 
 def errors(found):
@@ -110,8 +112,9 @@ CALICO, OTHER = {"kubeops_cni": "calico"}, {"kubeops_pod_subnet": "172.20.0.0/16
 @pytest.mark.parametrize(
     ("rule", "words", "arguments"),
     [
-        ("network", "docs.cilium.io", {"kubeops_cni": "cilium"}),
-        ("network", "docs.cilium.io", {"running": "cilium", **OTHER}),
+        ("network", "BGP peers and encryption", {"running": "calico", "kubeops_cni": "cilium"}),
+        ("network", "cluster with Cilium", {"running": "cilium", **OTHER}),
+        ("network", "set it to cilium", {"running": "cilium", "kubeops_cni": "flannel"}),
         ("network", "set it to calico", {"running": "calico", "kubeops_cni": "flannel"}),
         ("network", "set it to none", {"running": "weave", **CALICO}),
         ("network", "same migration", {**CALICO, **OTHER}),

@@ -136,3 +136,21 @@ def test_a_blank_pod_subnet(plugin: str, live: bool, refused: bool) -> None:
     if live:
         complete(given)
     assert of("variables.blank", given) == ({("error", "")} if refused else set())
+
+
+@pytest.mark.parametrize(
+    ("variables", "seen", "refused"),
+    [
+        ({}, {}, True),
+        ({}, {"migrating": True}, False),
+        ({}, {"proxy_server": ""}, False),
+        ({"kubeops_cilium": {"values": {"kubeProxyReplacement": False}}}, {}, False),
+    ],
+)
+def test_only_a_migration_replaces_kube_proxy(
+    variables: dict[str, object], seen: dict[str, object], refused: bool
+) -> None:
+    live = {"live_networks": ["cilium"], "proxy_server": "https://192.0.2.10:6443", **seen}
+    given = {**play(kubeops_cni="cilium", kubeops_addons=["coredns"], **variables), **live}
+    complete(given)
+    assert of("network.kube_proxy", given) == ({("error", "")} if refused else set())
