@@ -188,19 +188,6 @@ def needs_cilium_beside_proxy(cluster: Cluster) -> None:
         pytest.skip("the cluster has no kube-proxy")
 
 
-def test_replacing_kube_proxy_is_stopped_and_reversed(cluster: Cluster, tmp_path: Path) -> None:
-    needs_cilium_beside_proxy(cluster)
-    with migration.verified(cluster, "kube-proxy to Cilium and back") as problems:
-        cluster.extra_vars.update(WITHOUT_PROXY)
-        problems.extend(paused(cluster, tmp_path))
-        assert {*nodes_with_proxy_rules(cluster)} == {*cluster.nodes()} - {*changed_nodes(cluster)}
-        cluster.extra_vars.update(WITH_PROXY)
-        succeeds(cluster)
-        problems.extend(node_port_problems(cluster))
-    assert nodes_with_proxy_rules(cluster) == list(cluster.nodes())
-    assert not load.items(cluster, "ciliumnodeconfigs -A")
-
-
 def test_replacing_kube_proxy_is_killed_in_each_phase(cluster: Cluster) -> None:
     needs_cilium_beside_proxy(cluster)
     load.apply(cluster, deployment("guarded"), POLICY)

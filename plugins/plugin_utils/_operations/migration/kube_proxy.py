@@ -16,7 +16,7 @@ from ....module_utils._operations.migration.network_model import CILIUM
 from ....module_utils._operations.migration.record import FINISH
 from ..._run.host import Host
 from . import cilium_rules
-from .model import Part, Scene, not_set, work
+from .model import Part, Scene, work
 from .replaced_settings import CLUSTER, loss
 
 KIND, VARIABLE, RULE = "kube_proxy", "kubeops_addons", "migration.kube_proxy"
@@ -41,7 +41,9 @@ def plan(scene: Scene) -> Part:
     given = scene.given(scene.host.name, VARIABLE)
     forward = given is not None and NAME not in given
     if entry and given is None:
-        return Part(entry=entry, findings=[not_set(VARIABLE, entry["text"], "[coredns]", f"[coredns, {NAME}]")])
+        return Part(entry=entry, findings=[_no_way_back(ERROR, f"set {VARIABLE} to [coredns], and finish it")])
+    if entry and not forward:
+        return Part(entry=entry, findings=[_no_way_back(ERROR, f"remove {NAME} from {VARIABLE} again, and finish it")])
     if not entry and not (forward and state["runs"] and network["networks"] == [CILIUM]):
         return Part()
     if refused := list(_unable(scene.host, forward=forward)):
@@ -64,8 +66,15 @@ def plan(scene: Scene) -> Part:
         prepares=forward,
         stops_static_pods=False,
         before=[first] if forward else [],
-        after=[work(last, "from here on, the old values no longer lead back", 30 * len(network["nodes"]))],
-        findings=[] if entry else list(_obstacles(scene.host, state)),
+        after=[work(last, "every node has been changed", 30 * len(network["nodes"]))],
+        findings=[] if entry else [*_obstacles(scene.host, state), _no_way_back(WARNING, "try it on a test cluster")],
+    )
+
+
+def _no_way_back(level: str, fix: str) -> Finding:
+    """Its steps have not been tested on a cluster."""
+    return Finding(
+        "migration.one_way", level, f"once it has begun, the replacement of {NAME} cannot go back", fix, CLUSTER
     )
 
 

@@ -108,12 +108,10 @@ def test_kube_proxy_is_left_alone(arguments):
     assert (found["records"], found["findings"]) == ({}, [])
 
 
-def test_replacing_kube_proxy_goes_on_or_back_only_with_the_variable():
+def test_replacing_kube_proxy_goes_only_forward():
     seen = {"stored": begun("nodes", "cilium", **NO_PROXY), "nodes": {"cp1": CHANGED}}
     assert due(planned("cilium", **seen, **NO_PROXY)) == ["w1", "w2"]
-    assert due(planned("cilium", **seen, **PROXY)) == ["cp1"]
-    assert errors(planned("cilium", **seen)) == ["migration.other"]
-    assert errors(planned("cilium", stored=begun("finish", "cilium", **NO_PROXY), **PROXY)) == ["migration.finishing"]
+    assert errors(planned("cilium", **seen, **PROXY)) == errors(planned("cilium", **seen)) == ["migration.one_way"]
 
 
 @pytest.mark.parametrize(
@@ -126,8 +124,9 @@ def test_replacing_kube_proxy_goes_on_or_back_only_with_the_variable():
     ],
 )
 def test_what_kube_proxy_does_is_named_unless_cilium_does_it(rule, proxy, successor):
-    assert [found["rule"] for found in planned("cilium", proxy=proxy, **NO_PROXY)["findings"]] == [f"migration.{rule}"]
-    assert planned("cilium", proxy=proxy, **cilium(**successor), **NO_PROXY)["findings"] == []
+    for values, named in (({}, [f"migration.{rule}"]), (successor, [])):
+        findings = planned("cilium", proxy=proxy, **cilium(**values), **NO_PROXY)["findings"]
+        assert [found["rule"] for found in findings] == [*named, "migration.one_way"]
 
 
 def test_the_mode_ipvs_is_refused():
