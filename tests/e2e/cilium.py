@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 import yaml
-
 from ansible_collections.kubeops.cluster.plugins.module_utils._version.version import numbers
+
 from tests.published_charts import bundled
 
 

@@ -51,9 +51,9 @@ for number in itertools.takewhile(lambda _number: not pathlib.Path(stop).exists(
 
 @contextmanager
 def requests(
-    cluster: Cluster, node: str, step: str, names: Sequence[str] = (ENDPOINT, SERVICE)
+    cluster: Cluster, node: str, step: str, names: Sequence[str] = (ENDPOINT, SERVICE), prefix: str = ""
 ) -> Iterator[dict[str, Counted]]:
-    """The counts of these clients are complete after the block, and are printed."""
+    """The counts of these clients are complete after the block, and are printed. prefix: as from pod_client.in_pod."""
     quiet.wait()
     service = cluster.kubectl("cp2", "get service kubernetes -o jsonpath='{.spec.clusterIP}'").strip()
     counted, base = {name: Counted() for name in names}, "/run/api-client"
@@ -61,7 +61,8 @@ def requests(
     for name in names:
         server = f"{service}:443" if name == SERVICE else ""
         start = f"systemd-run --collect --unit api-client-{name} -p StandardOutput=truncate:{base}.{name}"
-        cluster.sh(node, f"systemctl stop api-client-{name}; {start} python3 {base}.py {node} {base}.stop {server}")
+        client = f"{prefix} python3 {base}.py {node} {base}.stop {server}"
+        cluster.sh(node, f"systemctl stop api-client-{name}; {start} {client}")
     try:
         yield counted
     finally:

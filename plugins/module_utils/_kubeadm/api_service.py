@@ -5,8 +5,11 @@
 
 Every ten seconds, each API server writes the addresses of all running ones to the Service's EndpointSlice
 (ReconcileEndpoints in pkg/controlplane/reconcilers/lease.go). These writes pass admission, so a
-ValidatingAdmissionPolicy can deny them. It denies only the one that adds this address to exactly the present others.
+ValidatingAdmissionPolicy can deny them. It denies only those that leave exactly the present others as they are.
 So a policy that a killed run has left behind never keeps a failed API server in the Service, or the last one out.
+
+The address stays listed as terminating, also after its API server has removed itself. Beside kube-proxy, Cilium sends
+the open connections of an address that is gone to another one, which resets them (lb4_local in its bpf/lib/lb.h).
 
 --shutdown-delay-duration cannot do this. An API server must restart to get that flag, and it leaves the Service only
 when it stops itself, while kubeadm replaces etcd under a running one.
@@ -38,6 +41,7 @@ OTHERS_SECONDS = 25.0
 # API servers load policies every second (policyRefreshInterval in k8s.io/apiserver/pkg/admission/plugin/policy).
 POLICY_SECONDS = 15.0
 POLL_SECONDS = 0.3
+TERMINATING = {"ready": False, "serving": True, "terminating": True}
 
 
 def enforce(api: ApiClient, node: Mapping[str, Any], address: str, others: Collection[str]) -> None:
@@ -52,7 +56,9 @@ def enforce(api: ApiClient, node: Mapping[str, Any], address: str, others: Colle
 
 def _policy(node: Mapping[str, Any], address: str, others: Collection[str]) -> dict[str, Any]:
     rule = {"apiGroups": ["discovery.k8s.io"], "apiVersions": ["v1"], "resources": ["endpointslices"]}
-    returns = f"{_lists('oldObject', others)} && {_lists('object', [*others, address])}"
+    is_out = _are(others, "oldObject", "!has(e.conditions.ready) || e.conditions.ready")
+    others_stay = _are(others, "object", f"e.addresses[0] != {json.dumps(address)}")
+    message = f"the API server {address} is in maintenance"
     return {
         "metadata": _metadata(node),
         "spec": {
@@ -61,13 +67,14 @@ def _policy(node: Mapping[str, Any], address: str, others: Collection[str]) -> d
                 "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "default"}},
                 "resourceRules": [{**rule, "operations": ["UPDATE"], "resourceNames": ["kubernetes"]}],
             },
-            "validations": [{"expression": f"!({returns})", "message": f"the API server {address} is in maintenance"}],
+            "validations": [{"expression": f"!({is_out} && {others_stay})", "message": message}],
         },
     }
 
 
-def _lists(variable: str, wanted: Collection[str]) -> str:
-    return f"sets.equivalent({variable}.endpoints.map(e, e.addresses[0]), {json.dumps(sorted(wanted))})"
+def _are(wanted: Collection[str], variable: str, condition: str) -> str:
+    """CEL: the endpoints of an EndpointSlice that meet the condition have exactly these addresses."""
+    return f"sets.equivalent({variable}.endpoints.map(e, {condition}, e.addresses[0]), {json.dumps(sorted(wanted))})"
 
 
 def _metadata(node: Mapping[str, Any]) -> dict[str, Any]:
@@ -77,8 +84,10 @@ def _metadata(node: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def addresses(endpoint_slice: Mapping[str, Any] | None) -> set[str]:
-    """The addresses in an EndpointSlice (pure)."""
-    return {address for endpoint in (endpoint_slice or {}).get("endpoints") or () for address in endpoint["addresses"]}
+    """The addresses in an EndpointSlice that get new connections (pure)."""
+    endpoints = (endpoint_slice or {}).get("endpoints") or ()
+    ready = (endpoint for endpoint in endpoints if (endpoint.get("conditions") or {}).get("ready", True))
+    return {address for endpoint in ready for address in endpoint["addresses"]}
 
 
 @contextmanager
@@ -114,13 +123,13 @@ def withdraw(api: ApiClient, node: str, url: str, others: int, linger: float) ->
     if not (staying and owner and address):
         return False
     enforce(api, owner, address, staying)
-    servers = [api.at(f"https://{bracket(peer)}:{urlsplit(url).port}") for peer in staying]
+    servers = [api.at(f"https://{bracket(other)}:{urlsplit(url).port}") for other in staying]
     left = clock.monotonic()
 
     def stays_out() -> bool:
         nonlocal left
         denied = all(_denies(server, [*staying, address]) for server in (api, *servers))
-        if not _remove(api, address):
+        if not mark_terminating(api, address):
             return denied
         left = clock.monotonic()
         return False
@@ -146,14 +155,18 @@ def _delete(api: ApiClient) -> None:
         api.delete(f"{collection}/{NAME}")
 
 
-def _remove(api: ApiClient, address: str) -> bool:
-    """Remove the address, unless it is the last one. Returns whether it was listed."""
+def mark_terminating(api: ApiClient, address: str) -> bool:
+    """End new connections to the address, unless it is the last one. Returns whether it was ready."""
     found = api.get(SLICE) or {}
     if address not in addresses(found):
         return False
-    if rest := [endpoint for endpoint in found["endpoints"] if address not in endpoint["addresses"]]:
+    if addresses(found) - {address}:
+        endpoints = [
+            {**endpoint, "conditions": TERMINATING} if address in endpoint["addresses"] else endpoint
+            for endpoint in found["endpoints"]
+        ]
         unchanged = {"resourceVersion": found["metadata"]["resourceVersion"]}
-        api.patch(SLICE, {"metadata": unchanged, "endpoints": rest}, MERGE_PATCH)
+        api.patch(SLICE, {"metadata": unchanged, "endpoints": endpoints}, MERGE_PATCH)
     return True
 
 
