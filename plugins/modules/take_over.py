@@ -156,7 +156,10 @@ def run(module: AnsibleModule) -> dict[str, Any]:
             addons, manual = argspec.cluster(params["cluster"]).addons, by_hand.read(params["manual"])
             settings.require_kept(request, addons, manual, accepted=params["accept_losses"])
         plans = [ensure(PARTS[name], request, module.check_mode) for name in params["parts"]]
-    steps, diffs = (step for one in plans for step in one.steps), (diff for one in plans for diff in one.diffs)
+    steps, diffs = (
+        (step for planned in plans for step in planned.steps),
+        (diff for planned in plans for diff in planned.diffs),
+    )
     return Plan(tuple(steps), diffs=tuple(diffs)).as_result()
 
 

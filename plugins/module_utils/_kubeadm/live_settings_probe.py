@@ -186,7 +186,7 @@ def network(daemon_sets: Iterable[Mapping[str, Any]], ready: bool) -> str:
 
 def _runtime_repository() -> str:
     """URL of the repository that was added for the container runtime; empty for none."""
-    return next((one.url for one in of_apt() if one.name == RUNTIME_REPOSITORY), "")
+    return next((repository.url for repository in of_apt() if repository.name == RUNTIME_REPOSITORY), "")
 
 
 def _defaults(runner: Runner) -> str:

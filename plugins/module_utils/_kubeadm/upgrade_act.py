@@ -159,10 +159,12 @@ def _absent_addons() -> list[str]:
     if not static_pods.active():
         return []
     marks = [
-        one for one in (*addons.OBJECTS, addons.PROXY_CONFIG) if one.kind == "ConfigMap" or one.group == addons.APPS
+        addon_object
+        for addon_object in (*addons.OBJECTS, addons.PROXY_CONFIG)
+        if addon_object.kind == "ConfigMap" or addon_object.group == addons.APPS
     ]
     with admin() as api:
-        present = {one.addon for one in marks if api.get(one.path)}
+        present = {addon_object.addon for addon_object in marks if api.get(addon_object.path)}
     return [name for name in config.ADDONS if name not in present]
 
 

@@ -80,7 +80,7 @@ def adopted(seen: Values, live: LiveCluster, addresses: Mapping[str, str]) -> Ad
     """Return the inventory. seen: as adoption_probe returns it. addresses: as reached returns them."""
     live = replace(live, other_balancer=_has_external_balancer(seen, live))
     groups: dict[str, dict[str, Values]] = {}
-    for node in sorted(seen["nodes"], key=lambda one: not one["control_plane"]):
+    for node in sorted(seen["nodes"], key=lambda item: not item["control_plane"]):
         name = node["name"]
         known = {**node, "advertised": seen["live"].get("advertised", {}).get(name, "")}
         groups.setdefault(group(node), {})[name] = host(known, addresses.get(name, ""), live.runtime)
@@ -108,7 +108,9 @@ def host(node: Values, address: str, runtime: str) -> dict[str, Any]:
 def taints(node: Values) -> list[dict[str, str]] | None:
     """Return a Node's taints; None if they are kubeadm's defaults."""
     # Only controllers set timeAdded.
-    lasting = [one for one in node["taints"] if not (TRANSIENT_TAINTS.search(one["key"]) or one.get("timeAdded"))]
+    lasting = [
+        taint for taint in node["taints"] if not (TRANSIENT_TAINTS.search(taint["key"]) or taint.get("timeAdded"))
+    ]
     found = [{name: taint[name] for name in ("key", "value", "effect") if taint.get(name)} for taint in lasting]
     return None if found == ([CONTROL_PLANE_TAINT] if node["control_plane"] else []) else found
 
@@ -132,7 +134,7 @@ def settings(seen: Values, live: LiveCluster) -> Iterator[Setting]:
         yield Setting("", None, comment)
     comments = {**_comments(seen, live), **_about_nodes(seen)}
     order = list(BY_NAME)
-    for name in sorted(found, key=lambda one: order.index(one) if one in order else len(order)):
+    for name in sorted(found, key=lambda variable: order.index(variable) if variable in order else len(order)):
         if holds_secret(found[name]):
             comment = f"{name} may contain credentials, so it is not written here. The cluster keeps its value."
             yield Setting(name, None, comment)
@@ -150,7 +152,9 @@ def settings(seen: Values, live: LiveCluster) -> Iterator[Setting]:
 
 def _unwritten(found: Values, manual: by_hand.Manual) -> dict[str, str]:
     """The variables that must stay unset, with what each would undo, even with keep or in a later run without it."""
-    edited = {name for own in manual.values() for one in own.items() for name in live_settings.variables_of(*one)}
+    edited = {
+        name for own in manual.values() for setting in own.items() for name in live_settings.variables_of(*setting)
+    }
     unwritten = dict.fromkeys(edited & found.keys(), "the manual changes below")
     sections = (found.get(EXTRA) or {}).get("ClusterConfiguration", {})
     for part, flags, _volumes in live_settings.COMPONENTS:

@@ -110,8 +110,15 @@ def _kubeadm(api: ApiClient) -> Kubeadm:
     objects = (*addons.OBJECTS, addons.PROXY_CONFIG)
     missing = addons.missing(api, managed, objects)
     return {
-        "installed": [name for name in managed if any(one.addon == name and one not in missing for one in objects)],
-        "missing": [{"addon": one.addon, "kind": one.kind, "name": one.name} for one in missing],
+        "installed": [
+            name
+            for name in managed
+            if any(addon_object.addon == name and addon_object not in missing for addon_object in objects)
+        ],
+        "missing": [
+            {"addon": addon_object.addon, "kind": addon_object.kind, "name": addon_object.name}
+            for addon_object in missing
+        ],
         "etcd_args": cluster_configuration.etcd_extra_args(text),
     }
 

@@ -57,7 +57,7 @@ def _largest(full: str, device: int) -> list[LargeFile]:
     deadline = clock.monotonic() + SEARCH_SECONDS
     # Files directly in the full directory count too, such as /filler.
     found = {*_files(full, device, deadline, deep=False)}
-    found.update(one for root in SEARCHED for one in _files(root, device, deadline))
+    found.update(file for root in SEARCHED for file in _files(root, device, deadline))
     swap = Path("/proc/swaps").read_text(encoding="utf-8").split()
     return [LargeFile(path=path, mib=mib) for mib, path in sorted(found, reverse=True) if path not in swap][:SHOWN]
 

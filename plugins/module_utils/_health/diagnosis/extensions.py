@@ -134,14 +134,17 @@ def _dry_runs(api: ApiClient, node: str, namespaces: Iterable[str]) -> dict[str,
 
 def aggregated_apis(api: ApiClient) -> list[dict[str, Any]]:
     """The APIServices of other servers that are not available."""
-    found = [one for item in api.items(API_SERVICES) if (one := unavailable(item))]
-    return [{**one, "backend": services.backend(api, one["service"])} for one in found]
+    found = [api_service for item in api.items(API_SERVICES) if (api_service := unavailable(item))]
+    return [{**extension, "backend": services.backend(api, extension["service"])} for extension in found]
 
 
 def unavailable(item: Mapping[str, Any]) -> dict[str, str] | None:
     """Name, Service and reason of an APIService; None if it is available or built in (pure)."""
     service, conditions = item["spec"].get("service"), item.get("status", {}).get("conditions", ())
-    down = next((one for one in conditions if one["type"] == "Available" and one["status"] == "False"), None)
+    down = next(
+        (condition for condition in conditions if condition["type"] == "Available" and condition["status"] == "False"),
+        None,
+    )
     if not (service and down):
         return None
     return {

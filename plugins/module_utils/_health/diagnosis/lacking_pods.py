@@ -29,8 +29,8 @@ FIELDS = (
 def collect(api: ApiClient) -> list[Lacking]:
     """Those of each namespace come in turn, so that one namespace does not hide the others."""
     found: dict[str, list[Lacking]] = {}
-    for one in (*_not_created(api), *_not_scheduled(api)):
-        found.setdefault(one["namespace"], []).append(one)
+    for workload in (*_not_created(api), *_not_scheduled(api)):
+        found.setdefault(workload["namespace"], []).append(workload)
     return [own[turn] for turn in range(MAX_NAMED) for own in found.values() if turn < len(own)][:MAX_NAMED]
 
 
@@ -76,13 +76,17 @@ def _not_created(api: ApiClient) -> Iterator[Lacking]:
     events = api.items(f"{object_path('events', '')}?limit={sample.LIMIT}&fieldSelector=reason%3DFailedCreate")
     failures = {
         (about.get("kind"), about.get("namespace"), about.get("name")): event
-        for event in sorted(events, key=lambda one: one.get("lastTimestamp") or "")
+        for event in sorted(events, key=lambda warning: warning.get("lastTimestamp") or "")
         if (about := event["involvedObject"])
     }
     for kind in ("Deployment", "StatefulSet", "DaemonSet"):
         for item in api.items(object_path(f"{kind.lower()}s", "", group=APPS), FIELDS):
             namespace, name = item["metadata"]["namespace"], item["metadata"]["name"]
-            states = (one for one in item.get("status", {}).get("conditions", ()) if one["type"] == "ReplicaFailure")
+            states = (
+                condition
+                for condition in item.get("status", {}).get("conditions", ())
+                if condition["type"] == "ReplicaFailure"
+            )
             missing = lacking(kind, {"spec": {}, **item})
             failure = next(states, None) or (failures.get((kind, namespace, name)) if missing else None) or {}
             if age(failure.get("lastTransitionTime") or failure.get("firstTimestamp")) > LASTING_SECONDS:

@@ -42,7 +42,7 @@ def collect(runner: Runner, peers: Sequence[Mapping[str, Any]] = ()) -> NodeNetw
     tables, listeners = rulesets.collect(runner), list(_listeners(runner))
     interfaces, ends = _interfaces(runner), dict(_ends(peers))
     outward = [source for source, target in reversed(ends.values()) if source != target]
-    address = next(iter(outward or [one for one, name in interfaces.items() if name != "lo"]), LOOPBACK)
+    address = next(iter(outward or [ip for ip, name in interfaces.items() if name != "lo"]), LOOPBACK)
     return {
         "configurations": [path.name for path in leaked_addresses.configurations()],
         "network_name": leaked_addresses.network_name(),

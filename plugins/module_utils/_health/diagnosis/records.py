@@ -136,8 +136,9 @@ def _output(runner: Runner, argv: tuple[str, ...]) -> str:
 
 def _containers() -> str:
     return "".join(
-        f"{one.namespace}/{one.pod}/{one.name}\tattempt {one.attempt}\t{'running' if one.running else 'not running'}\n"
-        for one in cri.local(TIMEOUT).containers()
+        f"{container.namespace}/{container.pod}/{container.name}\tattempt {container.attempt}\t"
+        f"{'running' if container.running else 'not running'}\n"
+        for container in cri.local(TIMEOUT).containers()
     )
 
 
@@ -163,5 +164,5 @@ def _row(item: dict[str, Any]) -> list[Any]:
     return [
         item["metadata"]["name"],
         detail,
-        *(f"{one['type']}={one['status']}" for one in status.get("conditions", ())),
+        *(f"{condition['type']}={condition['status']}" for condition in status.get("conditions", ())),
     ]

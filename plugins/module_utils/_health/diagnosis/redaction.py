@@ -93,9 +93,9 @@ def forms(secret: str) -> set[str]:
         plain.add(json.loads(f'"{secret}"'))
     return {
         form
-        for one in plain
-        if len(one) >= SHORTEST
-        for form in (one, quote(one, safe=""), json.dumps(one)[1:-1], base64.b64encode(one.encode()).decode())
+        for clear in plain
+        if len(clear) >= SHORTEST
+        for form in (clear, quote(clear, safe=""), json.dumps(clear)[1:-1], base64.b64encode(clear.encode()).decode())
     }
 
 
@@ -136,7 +136,12 @@ def spans_of_settings(path: str, text: str, known: Collection[str]) -> list[Span
 
 def _recognized(text: str, known: Collection[str]) -> list[Span]:
     encoded = (found for found in _BASE64.finditer(text) if re.search(r"[A-Z].*\d|\d.*[A-Z]", found[0][:200]))
-    return [*occurrences(text, known), *_credentials(text), *_groups(_FORMS, text), *(one.span() for one in encoded)]
+    return [
+        *occurrences(text, known),
+        *_credentials(text),
+        *_groups(_FORMS, text),
+        *(match.span() for match in encoded),
+    ]
 
 
 def occurrences(text: str, known: Collection[str]) -> list[Span]:

@@ -28,7 +28,7 @@ def idle(api: ApiClient) -> list[Backend]:
     slices = api.items(f"/apis/{DISCOVERY}/endpointslices", ("metadata.labels", "endpoints.conditions.ready"))
     found = without_endpoints(api.items(object_path("services", ""), ("spec.selector", "spec.type")), slices)
     with ThreadPoolExecutor(MAX_IDLE) as pool:
-        return [one for one in pool.map(partial(_behind, api), found[:MAX_IDLE]) if not one["stopped"]]
+        return [service for service in pool.map(partial(_behind, api), found[:MAX_IDLE]) if not service["stopped"]]
 
 
 def without_endpoints(
@@ -84,5 +84,9 @@ def _behind(api: ApiClient, service: Mapping[str, Any]) -> Backend:
 
 def _failure(name: str, workload: Mapping[str, Any]) -> str:
     """Why a Deployment's pods cannot be created, such as a quota or an admission error."""
-    found = [one for one in workload.get("status", {}).get("conditions", ()) if one["type"] == "ReplicaFailure"]
+    found = [
+        condition
+        for condition in workload.get("status", {}).get("conditions", ())
+        if condition["type"] == "ReplicaFailure"
+    ]
     return str(logs.entry(0, f"{name}: {found[0].get('message')}")["text"]) if found else ""

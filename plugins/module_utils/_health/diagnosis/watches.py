@@ -43,6 +43,6 @@ def short_timeouts() -> list[str]:
     """The lines with which this collection's haproxy cuts quiet connections. The test cannot wait that long."""
     text = files.read_text(HAPROXY_CONFIG) or ""
     sections = re.split(r"^(?=[a-z])", text, flags=re.MULTILINE) if MANAGED in text else ()
-    for_api = "".join(one for one in sections if not re.search(r"^\s+mode http\b", one, re.MULTILINE))
+    for_api = "".join(section for section in sections if not re.search(r"^\s+mode http\b", section, re.MULTILINE))
     found = re.findall(r"^\s*(timeout\s+(?:client|server|tunnel)\s+(\d+)(us|ms|[smhd]|))(?!\S)", for_api, re.MULTILINE)
     return [line for line, number, unit in found if 0 < int(number) * UNITS[unit] < SHORTEST_TIMEOUT]

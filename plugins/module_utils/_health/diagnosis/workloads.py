@@ -30,7 +30,7 @@ def collect(api: ApiClient) -> list[Workload]:
         for kind in ("DaemonSet", "Deployment")
         for item in api.items(object_path(f"{kind.lower()}s", "", namespace, APPS))
     )
-    return [one for one in found if one["lacking"] or one["kind"] == "DaemonSet"]
+    return [workload for workload in found if workload["lacking"] or workload["kind"] == "DaemonSet"]
 
 
 def lacking(kind: str, item: Item) -> int:
@@ -59,7 +59,9 @@ def _summary(api: ApiClient, kind: str, item: Item, nodes: Sequence[Item]) -> Wo
         lacking=missing,
         rejection=rejection,
         culprit=culprit,
-        event=sample.short(max(events, key=lambda one: one.get("lastTimestamp") or "")["message"]) if events else "",
+        event=sample.short(max(events, key=lambda event: event.get("lastTimestamp") or "")["message"])
+        if events
+        else "",
         selector=template["spec"].get("nodeSelector") or {},
         tolerations=template["spec"].get("tolerations") or [],
         excluded=dict(list(excluded(template["spec"], nodes))[:MAX_EXCLUDED]) if kind == "DaemonSet" else {},

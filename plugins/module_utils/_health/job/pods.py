@@ -32,18 +32,24 @@ def scheduling(api: ApiClient) -> list[dict[str, Any]]:
 def closed_nodes(nodes: Sequence[Item], pods: Sequence[Item]) -> list[dict[str, Any]]:
     """A taint is intended if it comes from the inventory, or if an application tolerates it by name (pure)."""
     applications = [pod for pod in pods if pod["metadata"]["namespace"] != "kube-system"]
-    tolerated = {one.get("key") for pod in applications for one in pod["spec"].get("tolerations", ())}
-    waiting = any(one.get("reason") == "Unschedulable" for pod in pods for one in pod["status"].get("conditions", ()))
+    tolerated = {toleration.get("key") for pod in applications for toleration in pod["spec"].get("tolerations", ())}
+    waiting = any(
+        condition.get("reason") == "Unschedulable" for pod in pods for condition in pod["status"].get("conditions", ())
+    )
     found, dedicated = [], False
     for node in filter(api_object.is_ready, nodes):
         spec, annotations = node["spec"], node["metadata"].get("annotations") or {}
-        taints = [one for one in spec.get("taints", ()) if one["effect"] != "PreferNoSchedule" and one["key"] != CORDON]
+        taints = [
+            taint
+            for taint in spec.get("taints", ())
+            if taint["effect"] != "PreferNoSchedule" and taint["key"] != CORDON
+        ]
         if not (taints or spec.get("unschedulable")):
             return []
-        if any(one["key"].startswith(BUILT_IN) for one in taints):
+        if any(taint["key"].startswith(BUILT_IN) for taint in taints):
             continue
         ours = re.findall(r"[\w./-]+", annotations.get(TAINTS_ANNOTATION, ""))
-        stray = [_taint(one) for one in taints if one["key"] not in tolerated and one["key"] not in ours]
+        stray = [_taint(taint) for taint in taints if taint["key"] not in tolerated and taint["key"] not in ours]
         if stray or spec.get("unschedulable"):
             found.append({"node": node["metadata"]["name"], "cordoned": "unschedulable" in spec, "taints": stray})
         else:
@@ -76,15 +82,15 @@ def starting(api: ApiClient) -> list[dict[str, Any]]:
     old = [pod for pod in pending if _scheduled_for(pod) > STUCK_SECONDS]
     if not old:
         return []
-    pulls = [one for one in sample.warnings(api, "Failed") if _REGISTRY_DOWN.search(one.get("message", ""))]
+    pulls = [event for event in sample.warnings(api, "Failed") if _REGISTRY_DOWN.search(event.get("message", ""))]
     sandboxes = sample.warnings(api, "FailedCreatePodSandBox")
-    events, no_sandbox = (*pulls, *sandboxes), {one["involvedObject"].get("uid") for one in sandboxes}
-    errors = {one["involvedObject"].get("uid"): one.get("message", "") for one in events}
+    events, no_sandbox = (*pulls, *sandboxes), {event["involvedObject"].get("uid") for event in sandboxes}
+    errors = {event["involvedObject"].get("uid"): event.get("message", "") for event in events}
     stuck: dict[str, list[Item]] = {}
     for pod in old:
         if pod["metadata"]["uid"] in errors or "startTime" not in pod["status"]:
             stuck.setdefault(pod["spec"]["nodeName"], []).append(pod)
-    for pod in (one for one in pods if one["status"]["phase"] == "Running"):
+    for pod in (candidate for candidate in pods if candidate["status"]["phase"] == "Running"):
         if _scheduled_for(pod) <= min(map(_scheduled_for, stuck.get(pod["spec"]["nodeName"], ())), default=-1):
             stuck.pop(pod["spec"]["nodeName"], None)
     return [
@@ -98,13 +104,15 @@ def _is_ordinary(pod: Item) -> bool:
     """Whether the pod asks nothing special of its sandbox, so that only the node can be why it gets none."""
     spec, annotations = pod["spec"], pod["metadata"].get("annotations") or {}
     special = {"runtimeClassName", "hostUsers"} & set(spec) or spec.get("securityContext")
-    limited = any(one.get("resources", {}).get("limits") for one in spec["containers"])
+    limited = any(container.get("resources", {}).get("limits") for container in spec["containers"])
     return not (special or limited or any("cni" in name for name in annotations))
 
 
 def _scheduled_for(pod: Item) -> float:
     times = (
-        one.get("lastTransitionTime") for one in pod["status"].get("conditions", ()) if one["type"] == "PodScheduled"
+        condition.get("lastTransitionTime")
+        for condition in pod["status"].get("conditions", ())
+        if condition["type"] == "PodScheduled"
     )
     return age(next(times, None) or pod["metadata"]["creationTimestamp"])
 
@@ -138,7 +146,7 @@ def namespaces(api: ApiClient) -> list[dict[str, Any]]:
     for item in api.items(
         f"{object_path('namespaces', '')}?limit={MAX_NAMED}&fieldSelector=status.phase%3DTerminating"
     ):
-        text = " ".join(one.get("message", "") for one in item["status"].get("conditions", ()))
+        text = " ".join(condition.get("message", "") for condition in item["status"].get("conditions", ()))
         finalizers = re.findall(r"(\S+) in \d+ resource instances", text)
         resources = [name.rstrip(".") for name in re.findall(r"(\S+) has \d+ resource instances", text)]
         external = finalizers and resources and not any("kubernetes.io/" in name for name in finalizers)

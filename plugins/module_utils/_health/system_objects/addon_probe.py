@@ -30,7 +30,7 @@ LOG_SECONDS = 3.0
 
 def addon_of(key: Key) -> str:
     """The add-on that one of kubeadm's objects belongs to; empty for the others (pure)."""
-    return next((one.addon for one in addons.OBJECTS if one.name == key.name), "")
+    return next((addon_object.addon for addon_object in addons.OBJECTS if addon_object.name == key.name), "")
 
 
 def in_use(api: ApiClient, addon: str) -> bool:
@@ -47,7 +47,7 @@ def _is_replaced(api: ApiClient, addon: str) -> bool:
     if addon == COREDNS:
         selector = (api.get(DNS_SERVICE.path) or {}).get("spec", {}).get("selector")
         return bool(selector) and any(workloads.selects(selector, pod) for pod in _system_pods(api))
-    names = {one["metadata"]["name"] for one in api.items(Key("DaemonSet", "").path)}
+    names = {daemon_set["metadata"]["name"] for daemon_set in api.items(Key("DaemonSet", "").path)}
     return not names.isdisjoint(PROXY_REPLACEMENTS) or bool((api.get(FELIX) or {}).get("spec", {}).get("bpfEnabled"))
 
 
@@ -74,7 +74,7 @@ def faults(api: ApiClient, addon: str, wanted: Mapping[Key, Item]) -> Iterator[F
     )
     live, config, pods = api.get(key.path), api.get(settings.path), pods_of(api, addon)
     needed = workloads.references(live or wanted[key])
-    absent = {one for one in needed if api.get(one.path) is None}
+    absent = {required for required in needed if api.get(required.path) is None}
     healthy = all(map(api_object.is_ready, pods)) and (config or {}).get("data") == wanted[settings]["data"]
     log = "" if healthy else _log(api, pods, last_change(config)[1])
     if account in absent:
@@ -94,7 +94,9 @@ def faults(api: ApiClient, addon: str, wanted: Mapping[Key, Item]) -> Iterator[F
 def _service(api: ApiClient, wanted: Item, deployment: Item, corefile: str) -> Iterator[Fault]:
     if live := api.get(DNS_SERVICE.path):
         yield from workloads.dns_service(live, wanted, deployment, _system_pods(api), corefile)
-    elif wanted["spec"]["clusterIP"] not in (one["spec"].get("clusterIP") for one in api.items(DNS_SERVICE.collection)):
+    elif wanted["spec"]["clusterIP"] not in (
+        service["spec"].get("clusterIP") for service in api.items(DNS_SERVICE.collection)
+    ):
         yield Fault(DNS_SERVICE, COREDNS, MISSING, HARM[COREDNS], None, wanted)
 
 
@@ -104,9 +106,9 @@ def current(api: ApiClient, workload: Item, pods: Sequence[Item]) -> list[Item]:
     selectors = [{"pod-template-generation": annotations.get("deprecated.daemonset.template.generation")}]
     if workload["kind"] == "Deployment":
         selectors = [
-            one["spec"]["selector"]["matchLabels"]
-            for one in api.items(f"{Key('ReplicaSet', '', NAMESPACE).path}?labelSelector=k8s-app%3Dkube-dns")
-            if (one["metadata"].get("annotations") or {}).get(REVISION) == annotations.get(REVISION)
+            replica_set["spec"]["selector"]["matchLabels"]
+            for replica_set in api.items(f"{Key('ReplicaSet', '', NAMESPACE).path}?labelSelector=k8s-app%3Dkube-dns")
+            if (replica_set["metadata"].get("annotations") or {}).get(REVISION) == annotations.get(REVISION)
         ]
     return [pod for pod in pods if any(workloads.selects(selector, pod) for selector in selectors)]
 
@@ -115,7 +117,9 @@ def _log(api: ApiClient, pods: Sequence[Item], changed: str) -> str:
     """The end of one pod's log: of a failing pod since the ConfigMap changed, else the last minute of the newest."""
     if not pods:
         return ""
-    pod = max(pods, key=lambda one: (not api_object.is_ready(one), one["metadata"]["creationTimestamp"]))
+    pod = max(
+        pods, key=lambda candidate: (not api_object.is_ready(candidate), candidate["metadata"]["creationTimestamp"])
+    )
     since = {"sinceTime": changed} if changed and not api_object.is_ready(pod) else {"sinceSeconds": "60"}
     query = urlencode({"tailLines": "200", "limitBytes": "65536", **since})
     with suppress(KubeopsError):  # an unreachable kubelet is a finding of its own

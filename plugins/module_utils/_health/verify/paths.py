@@ -107,10 +107,13 @@ def look(given: Mapping[str, Any]) -> list[Probe]:
     tried = partial(_tried, clock.monotonic() + options["patience"])
     with ThreadPoolExecutor(THREADS) as beside:
         restricted = beside.map(_from_restricted, options["restricted_pods"])
-        from_node = beside.submit(tried, [one for one in attempts if one.kind not in closed], NODE, None)
+        from_node = beside.submit(tried, [attempt for attempt in attempts if attempt.kind not in closed], NODE, None)
         from_pod: list[Probe] = []
         if process is not None:
-            own = [*(one for one in attempts if one.kind != ENDPOINT), *_by_name(process, options["service_name"])]
+            own = [
+                *(attempt for attempt in attempts if attempt.kind != ENDPOINT),
+                *_by_name(process, options["service_name"]),
+            ]
             with suppress(BrokenThreadPool):  # the pod ended meanwhile
                 from_pod = tried(own, f"pod {pod['name']}", partial(enter, process))
     return [*from_node.result(), *from_pod, *(probe for probes in restricted for probe in probes)]
@@ -271,7 +274,9 @@ def routes(directory: Path) -> list[ipaddress.IPv4Network | ipaddress.IPv6Networ
         for row in map(str.split, four[1:])
     ]
     found += [f"{_address6(row[0])}/{int(row[1], 16)}" for row in map(str.split, six)]
-    return [network for network in (ipaddress.ip_network(one, strict=False) for one in found) if network.prefixlen]
+    return [
+        network for network in (ipaddress.ip_network(subnet, strict=False) for subnet in found) if network.prefixlen
+    ]
 
 
 def _address6(digits: str) -> str:

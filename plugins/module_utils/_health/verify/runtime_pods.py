@@ -47,7 +47,7 @@ def failures(
     collection = object_path("pods", "", NAMESPACE)
 
     def waiting() -> dict[str, str]:
-        seen = {one["metadata"]["name"]: pod_condition(one) for one in client.items(collection)}
+        seen = {item["metadata"]["name"]: pod_condition(item) for item in client.items(collection)}
         return {
             name: seen[name].reason if name in seen else "it was deleted"
             for name in wanted
@@ -61,7 +61,11 @@ def failures(
         left = clock.watch(waiting, lambda found: not found, timeout, POLL_SECONDS)
         # Only an event says why a sandbox was not created.
         events = client.items(object_path("events", "", NAMESPACE)) if left else []
-        said = {one["involvedObject"].get("name"): one.get("message") for one in events if one.get("type") == "Warning"}
+        said = {
+            event["involvedObject"].get("name"): event.get("message")
+            for event in events
+            if event.get("type") == "Warning"
+        }
         return {wanted[name]: said.get(name) or reason for name, reason in left.items()}
     finally:
         client.delete(collection)

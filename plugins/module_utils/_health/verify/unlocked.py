@@ -111,10 +111,10 @@ def _wait(api: ApiClient, found: Started, wanted: Sequence[str], timeout: float)
         listed = api.items(object_path("pods", "", namespace))
         ready = [pod for pod in listed if pod_condition(pod).ready]
         found["pods"] = [
-            {**pods.summary(pod), "address": one["ip"]}
+            {**pods.summary(pod), "address": address["ip"]}
             for pod in ready
             if pod["metadata"]["labels"][LABEL] == NAME
-            for one in pod["status"]["podIPs"]
+            for address in pod["status"]["podIPs"]
         ]
         found["clients"] = [pods.summary(pod) for pod in ready if pod["metadata"]["labels"][LABEL] == CLIENT]
         complete = {pod["node"] for pod in found["pods"]} & {pod["node"] for pod in found["clients"]}
@@ -150,7 +150,7 @@ def judge(nodes: Iterable[str], listed: Iterable[Item], events: Sequence[Item], 
     for event in events:
         by_pod.setdefault(event["involvedObject"]["name"], []).append(event)
     forbidden = [event["message"] for event in events if event.get("reason") == FORBIDDEN]
-    can_pull = any(one.get("reason") == PULLED and one["message"].startswith("Successfully") for one in events)
+    can_pull = any(pull.get("reason") == PULLED and pull["message"].startswith("Successfully") for pull in events)
     verdicts: dict[str, Verdict] = {}
     for name in nodes:
         if pod := unready.get(name):

@@ -49,7 +49,7 @@ def encapsulation_of(ipip: str, vxlan: str) -> str:
 def container(daemon_set: Mapping[str, Any]) -> dict[str, Any]:
     """The container calico-node; empty if the DaemonSet has none."""
     containers = daemon_set["spec"]["template"]["spec"]["containers"]
-    return next((one for one in containers if one["name"] == NODE), {})
+    return next((candidate for candidate in containers if candidate["name"] == NODE), {})
 
 
 def configured_encapsulation(daemon_set: Mapping[str, Any]) -> str:
@@ -67,7 +67,7 @@ def awaits_subnets(daemon_set: Mapping[str, Any], pod: Mapping[str, Any], subnet
     """Whether the DaemonSet names these subnets for its IP pools, and its pod does not."""
 
     def named(spec: Mapping[str, Any]) -> set[str]:
-        env = (entry for one in spec["containers"] for entry in one.get("env") or ())
+        env = (entry for pod_container in spec["containers"] for entry in pod_container.get("env") or ())
         return {entry.get("value", "") for entry in env if entry["name"] in POOL_SUBNETS}
 
     return named(pod["spec"]) != named(daemon_set["spec"]["template"]["spec"]) == set(subnets)

@@ -33,7 +33,10 @@ def installed(live: Live) -> bool:
 
 def is_pending(live: Live, manager: str) -> bool:
     """Whether this field manager has yet to take over one of the workloads."""
-    owners = [{entry.get("manager") for entry in one["metadata"].get("managedFields", ())} for one in _workloads(live)]
+    owners = [
+        {entry.get("manager") for entry in workload["metadata"].get("managedFields", ())}
+        for workload in _workloads(live)
+    ]
     return installed(live) and any(manager not in names for names in owners)
 
 
@@ -59,7 +62,7 @@ def obstacles(live: Live) -> list[str]:
 
 def node_image(documents: Iterable[Mapping[str, Any]]) -> str:
     """The image of calico-node; empty if there is none."""
-    found = (calico.container(one) for one in documents if one.get("kind") == "DaemonSet")
+    found = (calico.container(document) for document in documents if document.get("kind") == "DaemonSet")
     return next((str(container["image"]) for container in found if container), "")
 
 
@@ -87,7 +90,7 @@ def inherit(documents: list[Document], live: Live, mtu: int | None) -> None:
 
     mtu: the inventory's, which replaces the fixed values that Kubespray wrote.
     """
-    by_name = {(one["kind"], one["metadata"]["name"]): one for one in documents}
+    by_name = {(document["kind"], document["metadata"]["name"]): document for document in documents}
     config = by_name["ConfigMap", CONFIG]["data"]
     config.update({**live.config, **config})
     config[_NETWORK] = live.config[_NETWORK]
@@ -105,8 +108,8 @@ def _inherit_pod(ours: Document, theirs: Mapping[str, Any], mtu: int | None) -> 
     kept = {key: value for key, value in (old["metadata"].get("annotations") or {}).items() if key != MTU_ANNOTATION}
     if kept:
         new["metadata"]["annotations"] = {**kept, **(new["metadata"].get("annotations") or {})}
-    known = {one["name"]: one for one in api_object.containers(theirs)}
-    for container in (one for one in api_object.containers(ours) if one["name"] in known):
+    known = {spec["name"]: spec for spec in api_object.containers(theirs)}
+    for container in (spec for spec in api_object.containers(ours) if spec["name"] in known):
         same = known[container["name"]]
         container.update({"resources": same["resources"]} if same.get("resources") else {})
         container.update({"env": _environment(container.get("env") or (), same["env"], mtu)} if "env" in same else {})
@@ -114,12 +117,12 @@ def _inherit_pod(ours: Document, theirs: Mapping[str, Any], mtu: int | None) -> 
 
 def _environment(ours: Iterable[Document], theirs: Iterable[Document], mtu: int | None) -> list[Document]:
     """In their order, because a value may refer to an earlier one. Ours describe the pools, and move no address."""
-    found = {one["name"]: one for one in theirs}
+    found = {variable["name"]: variable for variable in theirs}
     fixed = [name for name in _MTU if mtu is not None and "value" in found.get(name, ())]
     found.update({name: {"name": name, "value": str(mtu)} for name in fixed})
-    for one in ours:
-        if "POOL_" in one["name"] or not (one["name"] in found or "AUTODETECTION" in one["name"]):
-            found[one["name"]] = one
+    for variable in ours:
+        if "POOL_" in variable["name"] or not (variable["name"] in found or "AUTODETECTION" in variable["name"]):
+            found[variable["name"]] = variable
     return list(found.values())
 
 

@@ -131,8 +131,14 @@ def moves(name: str, version: str, origin: Minor, target: Minor) -> Iterator[Mov
     for minor in [origin.plus(step + 1) for step in range(target.minor - origin.minor)] or [target]:
         if not _reaches(name, version, minor):
             both = (min(minor, max(origin, minor.plus(-1))), minor)
-            fitting = [one for one in PATCHES[name] if all(one in releases_for(name, each) for each in both)]
-            to = next((one for one in fitting if _reaches(name, one, target)), fitting[-1] if fitting else "")
+            fitting = [
+                release
+                for release in PATCHES[name]
+                if all(release in releases_for(name, kubernetes) for kubernetes in both)
+            ]
+            to = next(
+                (release for release in fitting if _reaches(name, release, target)), fitting[-1] if fitting else ""
+            )
             yield Move(minor, version, to)
             if not to:
                 return
@@ -141,4 +147,6 @@ def moves(name: str, version: str, origin: Minor, target: Minor) -> Iterator[Mov
 
 def releases_for(name: str, kubernetes: Minor) -> list[str]:
     """The patch releases that are tested with this Kubernetes version."""
-    return [one for one in PATCHES[name] if (span := tested(name, one)) and span[0] <= kubernetes <= span[1]]
+    return [
+        release for release in PATCHES[name] if (span := tested(name, release)) and span[0] <= kubernetes <= span[1]
+    ]

@@ -45,7 +45,7 @@ def set_subnets(api: ApiClient, nodes: Iterable[str], subnets: Sequence[str], *,
 def use_own_configurations(api: ApiClient) -> None:
     """This restarts the agents, one at a time. The kernel keeps their routes meanwhile."""
     containers = api_object.containers(api.get(DAEMON_SET) or {})
-    others = [entry for one in containers if one["name"] == CONTAINER for entry in one.get("env", ())]
+    others = [entry for candidate in containers if candidate["name"] == CONTAINER for entry in candidate.get("env", ())]
     own: list[dict[str, object]] = [
         {"name": NODE, "valueFrom": {"fieldRef": {"fieldPath": "spec.nodeName"}}},
         {"name": PATH, "value": f"/etc/kube-flannel/{_key(f'$({NODE})')}"},
@@ -117,7 +117,9 @@ def _maps(daemon_set: Object) -> list[str]:
 
 def _permissions(api: ApiClient, account: str, namespace: str) -> Iterator[dict[str, Any]]:
     for binding in api.items(object_path("clusterrolebindings", "", group=RBAC)):
-        if [(one["name"], one.get("namespace")) for one in binding.get("subjects") or ()] == [(account, namespace)]:
+        if [(subject["name"], subject.get("namespace")) for subject in binding.get("subjects") or ()] == [
+            (account, namespace)
+        ]:
             yield reference(RBAC, "ClusterRoleBinding", binding["metadata"]["name"])
             if "flannel" in binding["roleRef"]["name"]:
                 yield reference(RBAC, "ClusterRole", binding["roleRef"]["name"])

@@ -82,7 +82,7 @@ class State(TypedDict):
 def observe(runner: Runner, api: ApiClient, settings: Settings) -> State:
     """settings: may have the objects of the wanted pod network, as references."""
     daemon_sets, stored = api.items(DAEMON_SETS), _stored(api)
-    agents = next((one for one in daemon_sets if _network_of(one) == FLANNEL), None)
+    agents = next((item for item in daemon_sets if _network_of(item) == FLANNEL), None)
     networks = installed.networks(daemon_sets)
     wanted = settings.get("objects", ()) if settings.get("plugin") not in networks else ()
     existing = _kubectl(runner).live(wanted)
@@ -165,15 +165,17 @@ def wait_for_agents(_runner: Runner, api: ApiClient, _settings: Settings) -> boo
     """Wait until kube-proxy and the agents of every pod network are up to date and ready."""
 
     def own() -> list[Object]:
-        return [one for one in api.items(DAEMON_SETS) if _network_of(one) or one["metadata"]["name"] == "kube-proxy"]
+        return [
+            agent for agent in api.items(DAEMON_SETS) if _network_of(agent) or agent["metadata"]["name"] == "kube-proxy"
+        ]
 
     def unfinished() -> list[Object]:
-        found = [one for one in own() if not workload.rolled_out(one)]
-        for item in (one for one in found if _network_of(one) == FLANNEL):
+        found = [agent for agent in own() if not workload.rolled_out(agent)]
+        for item in (agent for agent in found if _network_of(agent) == FLANNEL):
             flannel.restart_more(api, item)
         return found
 
-    nodes = max((one.get("status", {}).get("desiredNumberScheduled", 0) for one in own()), default=0)
+    nodes = max((agent.get("status", {}).get("desiredNumberScheduled", 0) for agent in own()), default=0)
     for item in clock.watch(unfinished, lambda found: not found, ROLLOUT_SECONDS + SECONDS_PER_NODE * nodes, 0.5):
         namespace, name = item["metadata"]["namespace"], item["metadata"]["name"]
         raise KubeopsError(
@@ -209,7 +211,9 @@ def switch_node(_runner: Runner, api: ApiClient, settings: Settings) -> bool:
 
 def _delete_outdated_agent(api: ApiClient, node: str, subnets: list[str]) -> None:
     """It has been stopped, and so has the kubelet, which would have to confirm a graceful deletion."""
-    for item in (one for one in api.items(DAEMON_SETS) if _network_of(one) == CALICO and workload.on_delete(one)):
+    for item in (
+        agent for agent in api.items(DAEMON_SETS) if _network_of(agent) == CALICO and workload.on_delete(agent)
+    ):
         agents = daemon_set.DaemonSet(api, item["metadata"]["namespace"], item["metadata"]["name"])
         pod = agents.pods(item, node).get(node)
         if pod and calico.awaits_subnets(item, pod, subnets):
@@ -224,7 +228,7 @@ def label(api: ApiClient, node: str, value: str | None) -> bool:
 def require_unused(_runner: Runner, api: ApiClient, settings: Settings) -> bool:
     """Raise KubeopsError while a pod has an address that is about to stop working."""
     move = Move.of(settings)
-    subnets, unwanted = ([ip_network(one) for one in side["subnets"]] for side in (move.wanted, move.unwanted))
+    subnets, unwanted = ([ip_network(cidr) for cidr in side["subnets"]] for side in (move.wanted, move.unwanted))
     if move.plugin == CALICO:
         calico_pools.close_added(api, move)
 
@@ -234,7 +238,9 @@ def require_unused(_runner: Runner, api: ApiClient, settings: Settings) -> bool:
         return [
             label
             for label, address in found.items()
-            if address and any(address in one for one in unwanted) and not any(address in one for one in subnets)
+            if address
+            and any(address in subnet for subnet in unwanted)
+            and not any(address in subnet for subnet in subnets)
         ]
 
     if left := clock.watch(stranded, lambda found: not found, SECONDS_PER_NODE):

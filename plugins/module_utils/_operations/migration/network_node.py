@@ -68,7 +68,7 @@ def observe(runner: Runner, _settings: Settings) -> State:
     shown = (runner.run(["ip", "-json", family, "route", "show", "table", "all"], check=False) for family in FAMILIES)
     return {
         "active": next((_plugin(path) or str(path) for path in reset_probe.configurations()), ""),
-        "routes": other_routes([route for one in shown for route in json.loads(one.stdout.strip() or "[]")]),
+        "routes": other_routes([route for result in shown for route in json.loads(result.stdout.strip() or "[]")]),
         "editable": manifest is None or network_settings.is_editable(manifest),
         "iptables": bool(runner.which("iptables")),
     }
@@ -132,7 +132,7 @@ def _commands(runner: Runner, move: Move) -> Iterator[tuple[str, str]]:
     requests to itself have no mark (KUBE-LOOP-BACK in pkg/proxy/ipvs/proxier.go), so kube-proxy's chain comes first.
     """
     targets = ["ACCEPT", *([PROXY_CHAIN] if "kube-ipvs0" in reset_probe.interfaces(runner) else ())]
-    for source, destination in ((one, other) for one in move.subnets for other in move.subnets):
+    for source, destination in ((subnet, other) for subnet in move.subnets for other in move.subnets):
         program = "ip6tables" if ":" in source else "iptables"
         if (":" in source) == (":" in destination):
             nat = f"{runner.which(program) or program} --wait -t nat"
@@ -188,14 +188,18 @@ def stop_pods(runner: Runner, agent_names: Collection[str], *, any_plugin: bool)
     with journal.exclusive(LOCK_SECONDS):
         kubelet_unit.stop(runner)
         runtime = cri.local()
-        own = [one for one in runtime.sandboxes() if one.ready and not runtime.uses_host_network(one.id)]
-        pods = {(one.namespace, one.name) for one in own}
-        running = [one for one in runtime.containers() if one.running]
-        ending = [one for one in running if (one.namespace, one.pod) in pods]
-        agents = [one for one in running if one.name in agent_names]
-        _withdraw({*pods, *((one.namespace, one.pod) for one in agents)})
+        own = [
+            sandbox for sandbox in runtime.sandboxes() if sandbox.ready and not runtime.uses_host_network(sandbox.id)
+        ]
+        pods = {(sandbox.namespace, sandbox.name) for sandbox in own}
+        running = [container for container in runtime.containers() if container.running]
+        ending = [container for container in running if (container.namespace, container.pod) in pods]
+        agents = [container for container in running if container.name in agent_names]
+        _withdraw({*pods, *((container.namespace, container.pod) for container in agents)})
         # Errors do not matter here, because stopping a sandbox kills what is left in it.
-        side_by_side.read({one.id: partial(runtime.stop_container, one.id, GRACE_SECONDS) for one in ending})
+        side_by_side.read(
+            {container.id: partial(runtime.stop_container, container.id, GRACE_SECONDS) for container in ending}
+        )
         for sandbox in own:
             _stop_sandbox(runtime, sandbox.id, any_plugin=any_plugin)
         for container in agents:

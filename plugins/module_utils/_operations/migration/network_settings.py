@@ -34,7 +34,7 @@ def flags(move: Move, *, final: bool) -> dict[str, str]:
 def stored_flags(document: Mapping[str, Any]) -> dict[str, str]:
     """Those in a ClusterConfiguration. They are a mapping before kubeadm's v1beta4, and a list since."""
     given = (document.get("controllerManager") or {}).get("extraArgs") or {}
-    return dict(given) if isinstance(given, dict) else {one["name"]: one["value"] for one in given}
+    return dict(given) if isinstance(given, dict) else {argument["name"]: argument["value"] for argument in given}
 
 
 def cluster_configuration(document: Mapping[str, Any], move: Move, *, final: bool) -> dict[str, Any]:
@@ -47,8 +47,8 @@ def cluster_configuration(document: Mapping[str, Any], move: Move, *, final: boo
     if document["apiVersion"].endswith("v1beta3"):
         extra: Any = {**{name: value for name, value in (given or {}).items() if name not in changed}, **added}
     else:
-        others = [one for one in given or () if one["name"] not in changed]
-        extra = sorted([*others, *config.arguments(added)], key=lambda one: one["name"])
+        others = [argument for argument in given or () if argument["name"] not in changed]
+        extra = sorted([*others, *config.arguments(added)], key=lambda argument: argument["name"])
     return {
         **document,
         "controllerManager": {**section, "extraArgs": extra} if extra else section,

@@ -104,5 +104,5 @@ def wait(api: ApiClient, name: str, timeout: float, plugin: str) -> bool:
 
 
 def _network_of(pod: Mapping[str, Any]) -> str:
-    owners = (one["name"] for one in pod["metadata"].get("ownerReferences", ()) if one["kind"] == "DaemonSet")
+    owners = (owner["name"] for owner in pod["metadata"].get("ownerReferences", ()) if owner["kind"] == "DaemonSet")
     return BY_DAEMON_SET.get(next(owners, ""), "")

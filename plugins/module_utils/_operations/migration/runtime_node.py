@@ -163,13 +163,14 @@ def remove_pods(client: cri.Client, known: Sequence[order.Pod]) -> None:
     """Stop them gracefully, etcd last. A CNI plugin may need the API server to release an address."""
     by_name = {(pod.namespace, pod.name): pod for pod in known}
     running = [
-        replace(one, pod=by_name.get((one.pod.namespace, one.pod.name), one.pod)) for one in pods.running(client)
+        replace(local, pod=by_name.get((local.pod.namespace, local.pod.name), local.pod))
+        for local in pods.running(client)
     ]
     drivers = {pod.namespace for pod in known if pod.driver}
     for stage in order.STAGES:
         if stage == order.CONTROL_PLANE:
             clock.watch(partial(_remove_sandboxes, client, static=False), bool, REMOVE_SECONDS)
-        pods.stop(client, [one for one in running if one.stage(drivers, ()) == stage], -1)
+        pods.stop(client, [local for local in running if local.stage(drivers, ()) == stage], -1)
     clock.watch(partial(_remove_sandboxes, client, static=True), bool, REMOVE_SECONDS)
 
 

@@ -83,7 +83,7 @@ def observe(runner: Runner, _settings: Mapping[str, Any]) -> State:
         "kubelet_driver": runtime_settings.driver(*_configs_and_flags(texts, flags)) or CGROUPFS,
         "runtime_driver": runtime_driver(client),
         "editable": is_editable(texts, flags) and kubelet_settings.config() == files.read_text(paths.KUBELET_CONFIG),
-        "with_driver": [one for one in RUNTIME_FILES if _has_driver(one)],
+        "with_driver": [path for path in RUNTIME_FILES if _has_driver(path)],
         "containerd_runs": units[CONTAINERD].active or bool(units[CONTAINERD].enabled),
         "containerd_root": root,
         "mounting": None if items is None else mounting(items, name),
@@ -160,7 +160,7 @@ def mounting(items: Iterable[Mapping[str, Any]], name: str) -> list[str]:
 
     def is_of_runtime(volume: Mapping[str, Any]) -> bool:
         path = PurePosixPath((volume.get("hostPath") or {}).get("path", "").replace("/var/run/", "/run/"))
-        return any(str(one) in SOCKETS[name] for one in (path, *path.parents))
+        return any(str(candidate) in SOCKETS[name] for candidate in (path, *path.parents))
 
     found = (item["metadata"] for item in items if any(map(is_of_runtime, item["spec"].get("volumes", ()))))
     return sorted(f"{metadata['namespace']}/{metadata['name']}" for metadata in found)
@@ -172,8 +172,8 @@ def local_images(images: Mapping[str, str], items: Iterable[Mapping[str, Any]]) 
     Docker Engine has a digest only for what it has pulled or pushed. CRI-O has one for every image.
     """
     specs = (item["spec"] for item in items)
-    containers = (one for spec in specs for one in (*spec["containers"], *spec.get("initContainers", ())))
-    never = {one["image"] for one in containers if one.get("imagePullPolicy") == "Never"}
+    containers = (container for spec in specs for container in (*spec["containers"], *spec.get("initContainers", ())))
+    never = {container["image"] for container in containers if container.get("imagePullPolicy") == "Never"}
     pulled = {found for name, found in images.items() if "@" in name and "<none>" not in name}
     tags = {name: found for name, found in images.items() if "@" not in name and "<none>" not in name}
     built = {name for name, found in tags.items() if found not in pulled or name.startswith("localhost/")}
@@ -201,5 +201,9 @@ def _imported(runner: Runner) -> list[str]:
 def _beside() -> Names:
     with suppress(KubeopsError):
         found = http.get_json(DOCKER_CONTAINERS, timeout=TIMEOUT)
-        return sorted(one["Names"][0].lstrip("/") for one in found if KUBERNETES_LABEL not in (one["Labels"] or {}))
+        return sorted(
+            container["Names"][0].lstrip("/")
+            for container in found
+            if KUBERNETES_LABEL not in (container["Labels"] or {})
+        )
     return None

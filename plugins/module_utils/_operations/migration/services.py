@@ -39,7 +39,7 @@ class State(TypedDict):
 def observe(_runner: Runner, api: ApiClient, _settings: Settings) -> State:
     """Read the ServiceCIDRs, and the Services that depend on the additional ones."""
     ranges = service_ranges.read(api)
-    first = [ip_network(one["cidr"]) for one in ranges if one["name"] == DEFAULT]
+    first = [ip_network(service_range["cidr"]) for service_range in ranges if service_range["name"] == DEFAULT]
     users = {
         address: f"{item['metadata']['namespace']}/{item['metadata']['name']}"
         for item in (api.items(object_path("services", "")) if len(ranges) > len(first) else ())
@@ -51,7 +51,7 @@ def observe(_runner: Runner, api: ApiClient, _settings: Settings) -> State:
 
 def orphans(state: State, removed: str, remaining: Iterable[str]) -> list[str]:
     """The Services that only this subnet has an address for (pure). Those of test pods go by themselves."""
-    subnet, others = ip_network(removed), [ip_network(one) for one in remaining]
+    subnet, others = ip_network(removed), [ip_network(cidr) for cidr in remaining]
     return sorted(
         name
         for address, name in state["users"].items()
@@ -65,7 +65,7 @@ def add(_runner: Runner, api: ApiClient, settings: Settings) -> bool:
     ranges = service_ranges.read(api)
     missing = [cidr for cidr in settings["wanted"] if cidr not in service_ranges.extra(ranges)]
     for item in map(service_ranges.document, missing):
-        if item["metadata"]["name"] in (one["name"] for one in ranges):
+        if item["metadata"]["name"] in (service_range["name"] for service_range in ranges):
             item["metadata"]["generateName"] = f"{item['metadata'].pop('name')}-"
         api.create(service_ranges.path(), item)
     return bool(missing)
@@ -84,10 +84,16 @@ def expose(_runner: Runner, api: ApiClient, settings: Settings) -> bool:
 def remove(runner: Runner, api: ApiClient, settings: Settings) -> bool:
     """Delete the unwanted ServiceCIDRs, and wait until they are gone. A deletion cannot be taken back."""
     state = observe(runner, api, {})
-    unwanted = [one for one in state["ranges"] if one["ours"] and one["cidr"] in settings["unwanted"]]
+    unwanted = [
+        service_range
+        for service_range in state["ranges"]
+        if service_range["ours"] and service_range["cidr"] in settings["unwanted"]
+    ]
 
     def refuse_in_use(seen: State) -> None:
-        if used := [name for one in unwanted for name in orphans(seen, one["cidr"], settings["wanted"])]:
+        if used := [
+            name for service_range in unwanted for name in orphans(seen, service_range["cidr"], settings["wanted"])
+        ]:
             raise KubeopsError(
                 f"new Services have addresses from {', '.join(settings['unwanted'])}",
                 some(used, SHOWN),
@@ -96,7 +102,7 @@ def remove(runner: Runner, api: ApiClient, settings: Settings) -> bool:
             )
 
     refuse_in_use(state)
-    paths = [service_ranges.path(one["name"]) for one in unwanted]
+    paths = [service_ranges.path(service_range["name"]) for service_range in unwanted]
     for path in paths:
         api.delete(path)
     if not clock.until(lambda: not any(map(api.get, paths)), DELETION_SECONDS):

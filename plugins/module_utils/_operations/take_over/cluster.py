@@ -73,7 +73,10 @@ def _dns_cache(api: ApiClient, service_subnet: str) -> dict[str, str] | None:
     if taken := sorted(_services(api, f"spec.clusterIP={address}") - {f"{NAMESPACE}/{cache.NAME}"}):
         return {**found, "stays": f"the Service {taken[0]} has the new cache's address, {address}"}
     policies = [
-        one for group, kinds in plan.POLICIES.items() for kind in kinds for one in calico_probe.custom(api, kind, group)
+        policy
+        for group, kinds in plan.POLICIES.items()
+        for kind in kinds
+        for policy in calico_probe.custom(api, kind, group)
     ]
     cluster_dns = (api.get(coredns.CONFIG) or {}).get("data", {}).get("Corefile", "")
     return {**found, "stays": plan.why_cache_stays(text, cluster_dns, policies)}
@@ -87,7 +90,7 @@ def _conflicts(api: ApiClient, service_subnet: str) -> list[str]:
 
 def _services(api: ApiClient, selector: str) -> set[str]:
     found = api.items(f"{object_path('services', '')}?fieldSelector={quote(selector)}")
-    return {f"{one['metadata']['namespace']}/{one['metadata']['name']}" for one in found}
+    return {f"{policy['metadata']['namespace']}/{policy['metadata']['name']}" for policy in found}
 
 
 def _workloads(api: ApiClient) -> Iterator[tuple[str, dict[str, Any]]]:

@@ -60,7 +60,7 @@ def observe(runner: Runner) -> dict[str, Any] | None:
         "client": dict(member.client),
         "interrupted": not unit.enabled and not unit.active,
         "names": sorted(reconfigure.served_names(client.url, context)) if unit.active else [],
-        "members": [one.as_dict() for one in _any_member(client).members_with_health()],
+        "members": [status.as_dict() for status in _any_member(client).members_with_health()],
     }
 
 
@@ -130,7 +130,7 @@ def _issue(request: Request) -> None:
         for name, source in (("ca.crt", flags["trusted-ca-file"]), ("ca.key", _ca_key(flags))):
             files.write_atomic(f"{scratch}/etcd/{name}", Path(source).read_bytes(), mode=0o600)
         elsewhere = {"ClusterConfiguration": {"certificatesDir": scratch}}
-        documents = [mappings.merge(one, elsewhere.get(one["kind"], {})) for one in request.documents]
+        documents = [mappings.merge(document, elsewhere.get(document["kind"], {})) for document in request.documents]
         with command.config_file(config.dump(documents)) as path:
             for phase in CERTIFICATES:
                 command.run(
@@ -158,7 +158,7 @@ def _plan_member(request: Request) -> Plan:
 
 def _move_member(request: Request, planned: Plan) -> None:
     own = Gateway(access.url(request.address, access.CLIENT_PORT), **access.STACKED)
-    for step in (one for one in planned.steps if one.action != model.RETIRE):
+    for step in (candidate for candidate in planned.steps if candidate.action != model.RETIRE):
         if not (Path(MANIFEST).exists() and local_health.healthy(ETCD)):
             _replace_service(request, own, step.data["text"])
     left = _unhealthy(own)
@@ -174,7 +174,7 @@ def _unhealthy(own: Gateway, apart_from: str = "") -> list[str]:
     def names() -> list[str]:
         members = _any_member(own).members_with_health()
         excused = quorum.find(members, apart_from, apart_from) if apart_from else None
-        return [one.name or one.id for one in members if one is not excused and not one.works]
+        return [member.name or member.id for member in members if member is not excused and not member.works]
 
     return clock.watch(names, operator.not_, MEMBERS_SECONDS)
 

@@ -54,7 +54,10 @@ def _runtime() -> dict[str, Any]:
         logins += list(section.get("registry", {}).pop("configs", ()))
     hosts = {path.parent.name: _toml(str(path)) for path in sorted(Path(CERTS_DIR).glob("*/hosts.toml"))}
     registries = {
-        name: {"server": found.get("server", ""), "mirrors": [_mirror(*one) for one in found.get("host", {}).items()]}
+        name: {
+            "server": found.get("server", ""),
+            "mirrors": [_mirror(*mirror) for mirror in found.get("host", {}).items()],
+        }
         for name, found in hosts.items()
     }
     return {"config": config, "logins": logins, "registries": registries, "proxy": Path(RUNTIME_PROXY).exists()}
@@ -115,7 +118,7 @@ def _plan_kubelet(request: Request) -> Plan:
 
 
 def _move_kubelet(request: Request, planned: Plan) -> None:
-    for step in (one for one in planned.steps if one.action != model.RETIRE):
+    for step in (candidate for candidate in planned.steps if candidate.action != model.RETIRE):
         model.keep(LOCAL_KUBELET_UNIT)
         for path in request.unit_files:
             Path(path).parent.mkdir(mode=0o755, parents=True, exist_ok=True)
@@ -136,7 +139,7 @@ def _plan_binaries(request: Request) -> Plan:
 
 
 def _retire_binaries(request: Request, planned: Plan) -> None:
-    missing = [one.target for one in planned.steps if not Path(request.bin_dir, Path(one.target).name).exists()]
+    missing = [step.target for step in planned.steps if not Path(request.bin_dir, Path(step.target).name).exists()]
     request.systemctl("daemon-reload")
     program = read_units(request.runner, ["kubelet"])["kubelet"].program
     if missing or Path(program).parent == Path(BIN_DIR):

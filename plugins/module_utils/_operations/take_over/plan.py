@@ -66,7 +66,7 @@ def flags_file(theirs: Sequence[str], kubeadms: Sequence[str], address: str) -> 
     if is_bound(theirs, address) and "address" not in map(_name, kept):
         kept.append(f"--address={address}")
     replaced = {*map(_name, kept), *kubelet_flags.WRITTEN_BY_KUBEADM}
-    return kubelet_flags.as_file([*(one for one in kubeadms if _name(one) not in replaced), *kept])
+    return kubelet_flags.as_file([*(item for item in kubeadms if _name(item) not in replaced), *kept])
 
 
 def kubelet_refusals(unit: str, flags: Sequence[str]) -> Iterator[Refused]:
@@ -129,7 +129,8 @@ def reads_services_endpoint(workload: Object) -> bool:
 def fixed_endpoints(workload: Object) -> list[str]:
     """The API server addresses in its pod template, as host:port."""
     found = [
-        {one["name"]: one.get("value") for one in each.get("env") or ()} for each in api_object.containers(workload)
+        {variable["name"]: variable.get("value") for variable in container.get("env") or ()}
+        for container in api_object.containers(workload)
     ]
     return sorted({f"{env[HOST]}:{env[PORT]}" for env in found if env.get(HOST) and env.get(PORT)})
 
@@ -179,17 +180,19 @@ def why_cache_stays(cache: str, cluster_dns: str, policies: Iterable[Object]) ->
     cache, cluster_dns: the two Corefiles. The collection's cache is a pod with its own address, and asks only CoreDNS.
     """
     try:
-        cached, served = ([one for one in corefile.parse(text).block if one.words] for text in (cache, cluster_dns))
+        cached, served = (
+            [server for server in corefile.parse(text).block if server.words] for text in (cache, cluster_dns)
+        )
     except Refusal as error:
         return f"a Corefile cannot be read: {error.seen}"
     # The zones of the cluster, and the two reverse zones, go to CoreDNS.
-    if _plugins(cached) - {*_CACHE_PLUGINS} or len({_targets(one) for one in cached if not _is_root(one)}) > 1:
+    if _plugins(cached) - {*_CACHE_PLUGINS} or len({_targets(server) for server in cached if not _is_root(server)}) > 1:
         return "it has its own zones, hosts or plugins"
     if _plugins(served) & {*_ANSWERING_PLUGINS} or not all(map(_is_root, served)):
         return "CoreDNS has its own zones, hosts or rewrite rules"
     if [*map(_targets, filter(_is_root, cached))] != [*map(_targets, served)]:
         return "it has other upstream servers than CoreDNS"
-    blocking = sorted(one["metadata"]["name"] for one in policies if _may_block_dns(one))
+    blocking = sorted(policy["metadata"]["name"] for policy in policies if _may_block_dns(policy))
     return f"the network policies {some(blocking)} may block another DNS server" if blocking else ""
 
 
@@ -199,10 +202,14 @@ def looping_address(cache: str, resolv_conf: str) -> str:
     Kubespray adds the address to the node's resolv.conf after it has started the first pods, which keep their copy.
     """
     try:
-        roots = [one for one in corefile.parse(cache).block if _is_root(one) and "/etc/resolv.conf" in _targets(one)]
+        roots = [
+            server
+            for server in corefile.parse(cache).block
+            if _is_root(server) and "/etc/resolv.conf" in _targets(server)
+        ]
     except Refusal:
         return ""  # why_cache_stays reports it
-    bound = [address for one in roots if (bind := one.find("bind")) for address in bind.words[1:]]
+    bound = [address for server in roots if (bind := server.find("bind")) for address in bind.words[1:]]
     nameservers = [line.split()[:2] for line in resolv_conf.splitlines()]
     return next((address for address in bound if ["nameserver", address] in nameservers), "")
 
@@ -228,4 +235,6 @@ def _may_block_dns(policy: Object) -> bool:
 
 def as_kubeadms(managed_fields: Iterable[Object]) -> list[Object]:
     """The field managers with kubeadm in the place of Kubespray's kubectl. Upgrades refuse fields of other managers."""
-    return [{**one, "manager": "kubeadm"} if one.get("manager") == _APPLIED_BY else one for one in managed_fields]
+    return [
+        {**entry, "manager": "kubeadm"} if entry.get("manager") == _APPLIED_BY else entry for entry in managed_fields
+    ]

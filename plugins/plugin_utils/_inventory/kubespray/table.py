@@ -196,9 +196,12 @@ def _oidc(values: Values) -> dict[str, str]:
 
 def _mirrors(registries: Any) -> dict[str, list[Any]]:
     return _lists(
-        (one["prefix"], {"url": mirror["host"], "skip_verify": True} if yes(mirror, "skip_verify") else mirror["host"])
-        for one in _list(registries)
-        for mirror in one["mirrors"]
+        (
+            registry["prefix"],
+            {"url": mirror["host"], "skip_verify": True} if yes(mirror, "skip_verify") else mirror["host"],
+        )
+        for registry in _list(registries)
+        for mirror in registry["mirrors"]
     )
 
 
@@ -246,7 +249,7 @@ def _peers(values: Values) -> list[dict[str, Any]]:
 
 
 def _peers_rest(peers: Any) -> Iterator[tuple[str, str]]:
-    return (one for peer in _list(peers) for one in _other_keys(peer, ("router_id", "as", "scope")))
+    return (key for peer in _list(peers) for key in _other_keys(peer, ("router_id", "as", "scope")))
 
 
 def _cluster() -> Iterator[Entry]:
@@ -322,7 +325,10 @@ def _network() -> Iterator[Entry]:
 
 def _stub_zones(entries: Any) -> dict[str, list[str]]:
     return _lists(
-        (zone, server) for one in _list(entries) for zone in _list(one["zones"]) for server in _list(one["nameservers"])
+        (zone, server)
+        for entry in _list(entries)
+        for zone in _list(entry["zones"])
+        for server in _list(entry["nameservers"])
     )
 
 
@@ -376,7 +382,7 @@ def _nodes() -> Iterator[Entry]:
     )
     yield _one("kube_override_hostname", "kubeops_node_name", lambda name: str(name).lower(), fixed=True)
     yield _one("node_labels", "kubeops_node_labels", _texts)
-    yield _one("node_taints", "kubeops_node_taints", lambda taints: [_taint(str(one)) for one in _list(taints)])
+    yield _one("node_taints", "kubeops_node_taints", lambda taints: [_taint(str(taint)) for taint in _list(taints)])
     yield _one("container_manager", "kubeops_container_runtime", fixed=True)
     yield _one("kubelet_cgroup_driver", "kubeops_cgroup_driver", fixed=True)
     yield replace(_one("containerd_registries_mirrors", "kubeops_registry_mirrors", _mirrors), rest=_mirrors_rest)

@@ -156,7 +156,7 @@ def is_default(name: str, value: Any) -> bool:
 def untranslated(values: Values) -> dict[str, list[str]]:
     """The other variables, by what replaces them; "" if nothing does. Defaults and those without effect are omitted."""
     given = (values.get("kube_network_plugin", "calico"), values.get("container_manager", "containerd"))
-    chosen = [decrypted(one) for one in given]
+    chosen = [decrypted(raw) for raw in given]
     unused = tuple(f"{name.replace('-', '_')}_" for name in ALTERNATIVES if name not in chosen)
     found: dict[str, list[str]] = {}
     for name, value in sorted(values.items()):

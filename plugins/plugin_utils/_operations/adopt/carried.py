@@ -132,12 +132,14 @@ def notes(seen: Seen) -> Iterator[str]:
     if (seen.cluster["coredns"] or {}).get("stays"):
         yield f"CoreDNS is left as it is and will not be upgraded, because {seen.cluster['coredns']['stays']}."
     yield from carried_network.notes(seen.cluster, seen.given, seen.calico)
-    if any(one["bound"] for one in seen.part("kubelet").values()):
+    if any(kubelet["bound"] for kubelet in seen.part("kubelet").values()):
         yield "The kubelets keep listening only on their node's address. Those of new nodes listen on all addresses."
     runtimes = seen.part("runtime").values()
-    if any(path[-1] == "base_runtime_spec" for one in runtimes for path in leaves(one["config"])):
+    if any(path[-1] == "base_runtime_spec" for runtime in runtimes for path in leaves(runtime["config"])):
         yield "The nodes keep /etc/containerd/cri-base.json, which limits open files. New nodes have no such file."
-    closed = sorted({name for one in runtimes for name, hosts in one["registries"].items() if _server(name, hosts)})
+    closed = sorted(
+        {name for runtime in runtimes for name, hosts in runtime["registries"].items() if _server(name, hosts)}
+    )
     if closed:
         yield f"If all mirrors of {some(closed)} fail, containerd will try the registry itself."
 
@@ -145,9 +147,9 @@ def notes(seen: Seen) -> Iterator[str]:
 def agreed(by_host: Mapping[str, Leaves], decided: Values, variable: str, other_fix: str = "") -> Leaves:
     """The settings that all hosts have, without those that the variable decides. Raises Refusal if the hosts differ."""
     settled, first = leaves(decided), next(iter(by_host.values()))
-    open_paths = dict.fromkeys(path for one in by_host.values() for path in one if path not in settled)
+    open_paths = dict.fromkeys(path for values in by_host.values() for path in values if path not in settled)
     differing = {
-        path: [host for host, one in by_host.items() if one.get(path) != first.get(path)] for path in open_paths
+        path: [host for host, values in by_host.items() if values.get(path) != first.get(path)] for path in open_paths
     }
     lines = [f"{'.'.join(path)} ({some(hosts)})" for path, hosts in differing.items() if hosts]
     if lines:
@@ -168,7 +170,7 @@ def _endpoint(seen: Seen) -> dict[str, Any]:
 def _kubelet(seen: Seen) -> dict[str, Any]:
     if not seen.part("kubelet"):
         return {}
-    by_host = {host: _kubelet_fields(one) for host, one in seen.part("kubelet").items()}
+    by_host = {host: _kubelet_fields(kubelet) for host, kubelet in seen.part("kubelet").items()}
     fields = agreed(
         by_host, seen.value(KUBELET), KUBELET, ", and those for single nodes in kubeops_node_kubelet_config"
     )
@@ -198,10 +200,10 @@ def _etcd(seen: Seen) -> dict[str, Any]:
     members = seen.part("etcd")
     if not members:
         return {}
-    by_host = {host: _etcd_flags(one["flags"]) for host, one in members.items()}
+    by_host = {host: _etcd_flags(member["flags"]) for host, member in members.items()}
     flags = nested(agreed(by_host, seen.value(ETCD_FLAGS), ETCD_FLAGS))
-    running = max((one["version"] for one in members.values()), key=numbers)
-    names = sorted({name for one in members.values() for name in one["names"]} - {*seen.own_names, *LOCAL_NAMES})
+    running = max((member["version"] for member in members.values()), key=numbers)
+    names = sorted({name for member in members.values() for name in member["names"]} - {*seen.own_names, *LOCAL_NAMES})
     local = {
         "dataDir": flags.pop("data-dir", "").rstrip("/"),
         "imageTag": etcd_pin(seen.value(EXTRA)) or etcd_tag(running, seen.cluster["etcd_tag"]),
@@ -243,10 +245,12 @@ def _runtime(seen: Seen, driver: str) -> dict[str, Any]:
         return {}
     for host, found in runtimes.items():
         _refuse_runtime(seen, host, found, driver)
-    shared = {host: _runtime_fields(one["config"]) for host, one in runtimes.items() if host not in seen.own_overrides}
+    shared = {
+        host: _runtime_fields(runtime["config"]) for host, runtime in runtimes.items() if host not in seen.own_overrides
+    }
     fix = ", or give the hosts that differ their own complete value"
     overrides = nested(agreed(shared, seen.value(OVERRIDES), OVERRIDES, fix)) if shared else {}
-    by_host = {host: _mirrors(one["registries"], seen.value(MIRRORS)) for host, one in runtimes.items()}
+    by_host = {host: _mirrors(runtime["registries"], seen.value(MIRRORS)) for host, runtime in runtimes.items()}
     return {
         OVERRIDES: merge(overrides, seen.value(OVERRIDES)),
         MIRRORS: {**nested(agreed(by_host, seen.value(MIRRORS), MIRRORS)), **seen.value(MIRRORS)},
@@ -279,7 +283,11 @@ def _sandbox(seen: Seen, config: Values) -> dict[str, str]:
 def _refuse_runtime(seen: Seen, host: str, found: Values, driver: str) -> None:
     fields, own = _runtime_fields(found["config"]), seen.own_overrides.get(host)
     systemd = any(_ends(path, SYSTEMD) and value for path, value in leaves(found["config"]).items())
-    known = {name for one in seen.value("kubeops_registry_auth") for name in (one, mirrors.containerd_login_host(one))}
+    known = {
+        name
+        for registry in seen.value("kubeops_registry_auth")
+        for name in (registry, mirrors.containerd_login_host(registry))
+    }
     logins = [name for name in found["logins"] if name not in known]
     lost = [".".join(path) for path in fields if own is not None and path not in leaves(own)]
     specs = [".".join(path) for path in fields if path[-1] == "base_runtime_spec" and own is None]
@@ -306,8 +314,8 @@ def _mirrors(registries: Mapping[str, Values], decided: Values) -> Leaves:
     found: Leaves = {}
     for directory, hosts in registries.items():
         name = mirrors.ALL if directory == mirrors.containerd_directory(mirrors.ALL) else directory
-        entries = [] if name in decided else [_mirror(name, one) for one in hosts["mirrors"]]
-        if _server(directory, hosts) not in ("", *(one["url"] for one in hosts["mirrors"])):
+        entries = [] if name in decided else [_mirror(name, mirror) for mirror in hosts["mirrors"]]
+        if _server(directory, hosts) not in ("", *(mirror["url"] for mirror in hosts["mirrors"])):
             entries.append(_server(directory, hosts))
         if entries not in ([], [f"https://{mirrors.containerd_login_host(name)}"]):
             found[(name,)] = entries

@@ -21,7 +21,9 @@ PREFIX = "network."
 
 def inventory(adopted: Adopted) -> Inventory:
     """The inventory as preflight will see it."""
-    shared = {one.name: one.value for one in adopted.settings if one.value is not None and not one.offered}
+    shared = {
+        setting.name: setting.value for setting in adopted.settings if setting.value is not None and not setting.offered
+    }
     hosts: dict[str, dict[str, Any]] = {}
     for members in adopted.groups.values():
         for name, own in members.items():
@@ -40,6 +42,6 @@ def accepted(adopted: Adopted) -> Adopted:
     }
     if not reasons:
         return adopted
-    before: dict[str, str] = next((one.value for one in adopted.settings if one.name == IGNORE), {})
-    others = [one for one in adopted.settings if one.name != IGNORE]
+    before: dict[str, str] = next((setting.value for setting in adopted.settings if setting.name == IGNORE), {})
+    others = [setting for setting in adopted.settings if setting.name != IGNORE]
     return replace(adopted, settings=[*others, Setting(IGNORE, {**before, **reasons})])

@@ -120,7 +120,7 @@ def _settings(shared: Values) -> Iterator[Setting]:
     order = list(BY_NAME)
     if "kubeops_version" not in shared:
         yield Setting("kubeops_version", RECOMMENDED, "Required: the exact Kubernetes version.", offered=True)
-    for name in sorted(shared, key=lambda one: order.index(one) if one in order else -1):
+    for name in sorted(shared, key=lambda variable: order.index(variable) if variable in order else -1):
         yield Setting(name, shared[name])
 
 
@@ -160,6 +160,6 @@ def beside_cluster(found: Adopted, theirs: Mapping[str, Values]) -> Adopted:
     offered = [
         Setting(name, wanted[name], "From Kubespray's inventory. The cluster does not store it.", offered=True)
         for name in NOT_STORED
-        if name in wanted and name not in {one.name for one in found.settings}
+        if name in wanted and name not in {setting.name for setting in found.settings}
     ]
     return Adopted(found.groups, [*found.settings, *offered, *(Setting("", None, line) for line in remarks(theirs))])

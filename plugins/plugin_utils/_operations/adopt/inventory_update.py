@@ -41,7 +41,7 @@ def updated(text: str, values: Mapping[str, Any]) -> str:
     for name, numbers in replaced.items():
         if any(mark in lines[number] for number in numbers for mark in HIDDEN):
             raise ValueError(f"{name} has a template or an encrypted value")
-    kept = "".join(line for number, line in enumerate(lines) if not any(number in one for one in replaced.values()))
+    kept = "".join(line for number, line in enumerate(lines) if not any(number in span for span in replaced.values()))
     new = f"{kept.rstrip()}\n\n{HEADING}\n{inventory_files.dump(values)}"
     if set(_entries(new, new.splitlines())) != {*entries, *values}:
         raise ValueError("its layout is not that of adopt_cluster")

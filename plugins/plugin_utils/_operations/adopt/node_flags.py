@@ -19,7 +19,9 @@ def reviewed(adopted: Adopted) -> Adopted:
     """Return the inventory without the settings that would break another node, and with a comment on each."""
     given, settings = inventory(adopted), list(adopted.settings)
     for found in rules_node_flags.shared(given):
-        settings = [_reviewed(one, found, given) if one.name == found.source else one for one in settings]
+        settings = [
+            _reviewed(setting, found, given) if setting.name == found.source else setting for setting in settings
+        ]
     return replace(adopted, settings=settings)
 
 

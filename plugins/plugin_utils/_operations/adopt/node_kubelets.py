@@ -62,7 +62,7 @@ def _settings(config: Values, reference: Values, overridden: list[str], cluster:
     names = differing.union(overridden) - {*NOT_COPIED, *resolver}
     # kubeadm stores a duration that is not set as 0s.
     shared = {**DEFAULTS, **{name: value for name, value in cluster.items() if value != "0s"}}
-    before, after = ({name: one[name] for name in names if name in one} for one in (shared, config))
+    before, after = ({name: side[name] for name in names if name in side} for side in (shared, config))
     return _merge_patch(before, after)
 
 

@@ -101,11 +101,11 @@ def _variants(host: Host) -> Iterator[tuple[Any, str, str]]:
 
 def _cluster_problems(host: Host, found: Mapping[str, Mapping[str, Any]]) -> Iterator[tuple[Any, str, str]]:
     cluster = found[host.group(CONTROL_PLANE)[0]]["cluster"]
-    yield not any(one["kubespray"] for one in found.values()), "Kubespray installed no node", "run create_cluster"
+    yield not any(node["kubespray"] for node in found.values()), "Kubespray installed no node", "run create_cluster"
     unknown = sorted({*cluster["nodes"]} - set(node_names(_nodes(host), host.hostvars)))
     yield unknown, f"{some(unknown)} would lose the API", "add every node of the cluster to the inventory"
     yield cluster["calico_uses_etcd"], "Calico stores its data in etcd", "migrate it to the Kubernetes datastore first"
-    patched = [name for name, one in found.items() if one["patches"] and one["kubelet"]]
+    patched = [name for name, node in found.items() if node["patches"] and node["kubelet"]]
     fix = "copy those in /etc/kubernetes/patches to the controller, and set kubeops_patches"
     yield patched and not host.get("kubeops_patches"), f"the kubeadm patches of {some(patched)} would be lost", fix
     started = [name for name in found if (host.node_of(name).get("installation") or {}).get("start_overridden")]
@@ -120,11 +120,13 @@ def manual_settings(manual: Mapping[str, Mapping[str, Mapping[str, Any]]], *, pa
 
     def others(found: by_hand.Settings) -> by_hand.Settings:
         flags = {name: values for name, values in found.flags.items() if name not in ETCD_CLIENT}
-        volumes = {name: one for name, one in found.volumes.items() if "etcd-certs" not in name}
+        volumes = {name: volume for name, volume in found.volumes.items() if "etcd-certs" not in name}
         return by_hand.Settings(flags, volumes, () if patched else found.others)
 
     nodes = by_hand.read(manual).items()
-    return by_hand.lines({node: {name: others(one) for name, one in own.items() if others(one)} for node, own in nodes})
+    return by_hand.lines(
+        {node: {name: others(values) for name, values in own.items() if others(values)} for node, own in nodes}
+    )
 
 
 def etcd_problems(
@@ -136,11 +138,13 @@ def etcd_problems(
     yield without, f"no etcd member runs on {some(without)}", fix
     hosts = {access.url(address, access.PEER_PORT): name for name, address in addresses.items()}
     for found in list(services.values())[:1]:
-        members = {one["name"] or one["id"]: (hosts.get(one["peer_urls"][0]), one) for one in found["members"]}
+        members = {
+            member["name"] or member["id"]: (hosts.get(member["peer_urls"][0]), member) for member in found["members"]
+        }
         apart = [name for name, (host, _member) in members.items() if host is None]
         yield apart, f"the etcd members {some(apart)} are not at the address of a control plane node", fix
-        interrupted = [name for name, one in services.items() if one["interrupted"]]
-        down = [name for name, (host, one) in members.items() if not one["healthy"] and host not in interrupted]
+        interrupted = [name for name, service in services.items() if service["interrupted"]]
+        down = [name for name, (host, member) in members.items() if not member["healthy"] and host not in interrupted]
         yield down, f"the etcd members {some(down)} are not healthy", "repair them first"
 
 
@@ -204,8 +208,8 @@ def _calico(host: Host) -> Manifest:
 
 def _variable_problems(host: Host, seen: carried.Seen, values: Mapping[str, Any]) -> Iterator[tuple[Any, str, str]]:
     """The new values are written for all hosts, where a host's own value would take precedence."""
-    for name in (one for one in values if one != carried.OVERRIDES):
-        own = [one for one in _nodes(host) if host.hostvars[one].get(name) != seen.given.get(name)]
+    for name in (variable for variable in values if variable != carried.OVERRIDES):
+        own = [node for node in _nodes(host) if host.hostvars[node].get(name) != seen.given.get(name)]
         yield own, f"{name} must change, but {some(own)} has its own value", "set it only for all hosts"
     secret = [name for name, value in values.items() if adoption.holds_secret(value)]
     yield secret, f"{some(secret)} would contain credentials", "add that setting to the variable, in Ansible Vault"

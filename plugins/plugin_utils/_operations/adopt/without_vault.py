@@ -24,21 +24,21 @@ def is_secret(name: str, value: Any, secrets: Collection[str]) -> bool:
 
 def cleaned(found: Adopted, secrets: Collection[str], skipped: Collection[str]) -> Adopted:
     """Leave out the variables that contain one of the secrets. skipped: others that were left out for this reason."""
-    values = [(one.name, one.value) for one in found.settings]
+    values = [(setting.name, setting.value) for setting in found.settings]
     values += [pair for hosts in found.groups.values() for own in hosts.values() for pair in own.items()]
     names = sorted({*skipped, *(name for name, value in values if is_secret(name, value, secrets))})
     groups = {
         group: {
-            host: {key: one for key, one in own.items() if not is_secret(key, one, secrets)}
+            host: {key: value for key, value in own.items() if not is_secret(key, value, secrets)}
             for host, own in hosts.items()
         }
         for group, hosts in found.groups.items()
     }
     # Of the comments, only those of offers quote values of the cluster.
     settings = [
-        replace(one, comment=secret_text.hidden(one.comment, secrets)) if one.offered else one
-        for one in found.settings
-        if not is_secret(one.name, one.value, secrets)
+        replace(setting, comment=secret_text.hidden(setting.comment, secrets)) if setting.offered else setting
+        for setting in found.settings
+        if not is_secret(setting.name, setting.value, secrets)
     ]
     comment = f"Not written, because they have values from Ansible Vault: {', '.join(names)}. Set them yourself."
     return Adopted(groups, [*([Setting("", None, comment)] if names else []), *settings])

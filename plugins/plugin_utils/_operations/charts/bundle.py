@@ -33,7 +33,9 @@ def plan(host: Host) -> dict[str, Any]:
             archives.append({**described, "url": package.path.absolute().as_uri()})
         for version in versions:
             rendered = helm.objects(chart, helm.template(chart, package, version, *helm.OPTIONAL_APIS))
-            images += [image for one in rendered if one["kind"] != "CustomResourceDefinition" for image in _images(one)]
+            images += [
+                image for item in rendered if item["kind"] != "CustomResourceDefinition" for image in _images(item)
+            ]
         images += chart.images
     return {
         "charts": archives,
@@ -52,11 +54,11 @@ def _pod_networks(kubernetes: str) -> dict[str, dict[str, str]]:
 
 
 def _charts(host: Host) -> Iterator[Chart]:
-    manifests = [one.get("name") for one in host.get("bundle_manifests") or ()]
+    manifests = [manifest.get("name") for manifest in host.get("bundle_manifests") or ()]
     if host.get("kubeops_cni") == cilium.NAME and not host.get("cni_manifest") and cilium.NAME not in manifests:
         yield cilium.without_cluster(host)
-    entries = [one for one in host.get(addons.VARIABLE) or () if isinstance(one, Mapping) and "chart" in one]
-    yield from (one.chart for one in addons.batches(entries) if one.chart and not one.absent)
+    entries = [entry for entry in host.get(addons.VARIABLE) or () if isinstance(entry, Mapping) and "chart" in entry]
+    yield from (batch.chart for batch in addons.batches(entries) if batch.chart and not batch.absent)
 
 
 def _images(value: Any) -> Iterator[str]:

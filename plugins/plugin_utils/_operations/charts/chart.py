@@ -55,7 +55,7 @@ class Chart:
         return f"Helm release {self.namespace}/{self.name}"
 
 
-KEYS = tuple(one.name for one in fields(Chart))
+KEYS = tuple(attribute.name for attribute in fields(Chart))
 
 
 def parse(entry: Mapping[str, Any], where: str) -> Chart:
@@ -76,7 +76,7 @@ def parse(entry: Mapping[str, Any], where: str) -> Chart:
 def read_values(text: str, where: str) -> Any:
     """The content of a values file. The error does not quote it, because it may be secret."""
     try:
-        found = [one for one in kubernetes_yaml.documents(text, values=True) if one is not None]
+        found = [document for document in kubernetes_yaml.documents(text, values=True) if document is not None]
     except yaml.YAMLError as error:
         mark = getattr(error, "problem_mark", None)
         seen = f"values is not valid YAML{f' in line {mark.line + 1}' if mark else ''}"
@@ -88,7 +88,9 @@ def read_values(text: str, where: str) -> Any:
 
 def plain(value: Any) -> Any:
     """The value as JSON has it: without Ansible's types, and with dates and vaulted strings as text."""
-    return json.loads(json.dumps(value, default=lambda one: dict(one) if isinstance(one, Mapping) else str(one)))
+    return json.loads(
+        json.dumps(value, default=lambda other: dict(other) if isinstance(other, Mapping) else str(other))
+    )
 
 
 def numbers(version: str) -> tuple[int, ...]:
@@ -102,7 +104,7 @@ def _type_errors(given: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
             yield f"unknown key {key}", f"use only {', '.join(KEYS)}; the chart's own settings belong below values"
         elif key == "values" and not isinstance(value, dict):
             yield "values is not a mapping", "write a mapping; docs/addons.md shows how to read a file"
-        elif key == "images" and not (isinstance(value, list) and all(isinstance(one, str) for one in value)):
+        elif key == "images" and not (isinstance(value, list) and all(isinstance(element, str) for element in value)):
             yield "images is not a list of strings", "list the image references"
         elif key not in ("values", "images") and not isinstance(value, str):
             yield f"{key} is not a string", "put the value in quotes"

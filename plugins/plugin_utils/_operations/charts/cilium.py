@@ -55,7 +55,7 @@ def from_chart(host: Host) -> bool:
     if host["kubeops_cni"] != NAME or host["cni_manifest"]:
         return False
     files = bundle_files.manifest(host["kubeops_bundle"]).get("files", ()) if _offline(host) else ()
-    return not any((one.get("kind"), one.get("name")) == ("manifest", NAME) for one in files)
+    return not any((file.get("kind"), file.get("name")) == ("manifest", NAME) for file in files)
 
 
 def _offline(host: Host) -> bool:

@@ -103,7 +103,7 @@ class Deployment:
         secrets = object_path("secrets", "", self._chart.namespace)
         selected = f"{secrets}?labelSelector=owner%3Dhelm,name%3D{self._chart.name}"
         listed = (self._session.request(selected, accept=METADATA_OR_ALL.format("List")) or {}).get("items") or ()
-        newest = max((int(one["metadata"]["labels"]["version"]) for one in listed), default=0)
+        newest = max((int(record["metadata"]["labels"]["version"]) for record in listed), default=0)
         secret = self._session.request(self._record(newest)) if newest else None
         return release.from_secret(secret) if secret else None
 
@@ -119,9 +119,9 @@ class Deployment:
         if live is None:
             return Plan()
         kept = [
-            one
-            for one in helm.objects(self._chart, live.manifest)
-            if api_object.annotation(one, "helm.sh/resource-policy") == "keep"
+            item
+            for item in helm.objects(self._chart, live.manifest)
+            if api_object.annotation(item, "helm.sh/resource-policy") == "keep"
         ]
         diffs = diff.between(self._chart.release, helm.objects(self._chart, live.manifest), kept, self._redact)
         return Plan((Step("uninstall", self._chart.release, "its state is absent"),), diffs=tuple(diffs))
@@ -136,10 +136,10 @@ class Deployment:
         missing = [] if reason else list(self._missing(before))
         if not reason and not missing and (live.ours or self._options.trusts_others):
             return Plan()
-        present, after = [one for one in before if one not in missing], self._render(package)
+        present, after = [item for item in before if item not in missing], self._render(package)
         diffs = diff.between(chart.release, present, after, self._redact)
         if missing:
-            reason = f"objects are missing: {', '.join(str(key(one)) for one in missing)}"
+            reason = f"objects are missing: {', '.join(str(key(item)) for item in missing)}"
         elif not reason and diffs:  # a revision from helm itself has no checksum to compare
             reason = "the rendered objects differ"
         if reason and self._options.guard:
@@ -159,7 +159,7 @@ class Deployment:
                 raise _with_fix(error, "correct the chart's values") from error
         version = (self._session.request("/version") or {})["gitVersion"]
         groups = (self._session.request("/apis") or {})["groups"]
-        served = ",".join(one["groupVersion"] for group in groups for one in group["versions"])
+        served = ",".join(served_version["groupVersion"] for group in groups for served_version in group["versions"])
         return helm.objects(
             self._chart, helm.template(self._chart, package, version, "--no-hooks", f"--api-versions={served}")
         )
@@ -167,20 +167,20 @@ class Deployment:
     def _missing(self, objects: list[Object]) -> Iterator[Object]:
         """The release's objects that somebody has deleted."""
         served: dict[str, Mapping[str, Any]] = {}
-        for one in (one for one in objects if one["kind"] not in TRANSIENT):
-            version = one["apiVersion"]
+        for item in (candidate for candidate in objects if candidate["kind"] not in TRANSIENT):
+            version = item["apiVersion"]
             group = "" if version == "v1" else version
             if version not in served:
                 listed = (self._session.request(f"/apis/{group}" if group else "/api/v1") or {}).get("resources") or ()
-                served[version] = {each["kind"]: each for each in listed if "/" not in each["name"]}
-            resource = served[version].get(one["kind"])
+                served[version] = {entry["kind"]: entry for entry in listed if "/" not in entry["name"]}
+            resource = served[version].get(item["kind"])
             if resource is None:
-                yield one
+                yield item
                 continue
-            namespace = (one["metadata"].get("namespace") or self._chart.namespace) if resource["namespaced"] else ""
-            path = object_path(resource["name"], key(one).name, namespace, group)
+            namespace = (item["metadata"].get("namespace") or self._chart.namespace) if resource["namespaced"] else ""
+            path = object_path(resource["name"], key(item).name, namespace, group)
             if self._session.request(path, accept=METADATA_OR_ALL.format("")) is None:
-                yield one
+                yield item
 
     def _act(self, package: Package | None) -> None:
         if package is None:
@@ -200,10 +200,10 @@ class Deployment:
 
 def _restarted(before: list[Object], after: list[Object]) -> set[str]:
     old, new = (
-        {key(one): (one.get("spec") or {}).get("template") for one in objects if one["kind"] == "DaemonSet"}
+        {key(item): (item.get("spec") or {}).get("template") for item in objects if item["kind"] == "DaemonSet"}
         for objects in (before, after)
     )
-    return {one.name for one in old.keys() & new.keys() if old[one] != new[one]}
+    return {daemon_set.name for daemon_set in old.keys() & new.keys() if old[daemon_set] != new[daemon_set]}
 
 
 def _with_fix(error: KubeopsError, default: str) -> KubeopsError:

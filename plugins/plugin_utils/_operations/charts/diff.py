@@ -21,9 +21,9 @@ def between(
     title: str, before: Sequence[Object], after: Sequence[Object], redact: Callable[[str], str]
 ) -> list[dict[str, str]]:
     """Entries for --diff: one that lists added and removed objects, and one for each changed object."""
-    old, new = {key(one): one for one in before}, {key(one): one for one in after}
+    old, new = {key(item): item for item in before}, {key(item): item for item in after}
     removed, added = (
-        "".join(f"{name}\n" for name in one if name not in other) for one, other in ((old, new), (new, old))
+        "".join(f"{name}\n" for name in side if name not in other) for side, other in ((old, new), (new, old))
     )
     found = [named_diff(title, removed, added)] if removed or added else []
     for name in (name for name in new if name in old and old[name] != new[name]):
@@ -48,7 +48,7 @@ def fields(before: Any, after: Any, redact: Callable[[str], str], secret: bool =
 
 def _only(text: str | None, other: str | None) -> list[str]:
     """The lines of text that the other lacks; all of them if only their order differs."""
-    lines, others = ([] if one is None else one.split("\n") for one in (text, other))
+    lines, others = ([] if side is None else side.split("\n") for side in (text, other))
     known = set(others)
     return lines if set(lines) == known else [line for line in lines if line not in known]
 
@@ -58,7 +58,7 @@ def _leaves(value: Any, path: str = "") -> Iterator[tuple[str, str]]:
         for name, inner in value.items():
             yield from _leaves(inner, f"{path}.{name}" if path else str(name))
     elif isinstance(value, list) and value:
-        names = [str(one.get("name", "")) if isinstance(one, Mapping) else "" for one in value]
+        names = [str(element.get("name", "")) if isinstance(element, Mapping) else "" for element in value]
         by_name = all(names) and len(set(names)) == len(names)
         for index, inner in enumerate(value):
             yield from _leaves(inner, f"{path}[{names[index] if by_name else index}]")

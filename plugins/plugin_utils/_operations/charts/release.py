@@ -109,12 +109,12 @@ def difference(chart: Chart, package: Package, live: Release) -> str:
     return "; ".join(reason for reason, applies in reasons.items() if applies)
 
 
-def _same(one: Any, other: Any) -> bool:
+def _same(first: Any, other: Any) -> bool:
     """Helm stores every number as a float64. Unlike Python, it tells true from 1."""
-    if isinstance(one, Mapping) and isinstance(other, Mapping):
-        return one.keys() == other.keys() and all(_same(one[name], other[name]) for name in one)
-    if isinstance(one, list) and isinstance(other, list):
-        return len(one) == len(other) and all(map(_same, one, other))
-    if type(one) in (int, float) and type(other) in (int, float):
-        return float(one) == float(other)
-    return type(one) is type(other) and bool(one == other)
+    if isinstance(first, Mapping) and isinstance(other, Mapping):
+        return first.keys() == other.keys() and all(_same(first[name], other[name]) for name in first)
+    if isinstance(first, list) and isinstance(other, list):
+        return len(first) == len(other) and all(map(_same, first, other))
+    if type(first) in (int, float) and type(other) in (int, float):
+        return float(first) == float(other)
+    return type(first) is type(other) and bool(first == other)

@@ -38,7 +38,7 @@ class Unpinned(Refusal):
         super().__init__(
             f"These charts are not pinned by a checksum: {', '.join(archives)}",
             f"downloaded to {', '.join(map(str, archives.values()))}",
-            "review each, and " + "; ".join(f"add sha256: {path.stem} to {one}" for one, path in archives.items()),
+            "review each, and " + "; ".join(f"add sha256: {path.stem} to {name}" for name, path in archives.items()),
             rule="addons.checksum",
         )
 
@@ -59,19 +59,21 @@ def digest(path: Path) -> str:
     """The SHA-256 of an archive, or of the names and contents of a directory's files."""
     if not path.is_dir():
         return files.sha256(str(path)) or ""
-    listed = sorted((str(one.relative_to(path)), files.sha256(str(one))) for one in path.rglob("*") if one.is_file())
-    return hashlib.sha256(json.dumps([one for one in listed if not one[0].startswith(".git/")]).encode()).hexdigest()
+    listed = sorted(
+        (str(file.relative_to(path)), files.sha256(str(file))) for file in path.rglob("*") if file.is_file()
+    )
+    return hashlib.sha256(json.dumps([pair for pair in listed if not pair[0].startswith(".git/")]).encode()).hexdigest()
 
 
 def _locate(chart: Chart, bundle: Path, find: Find, offline: bool) -> tuple[Path, str]:
     """The chart's path, and the checksum that the bundle has for it."""
-    bundled = [one for one in bundle_files.manifest(str(bundle)).get("files", ()) if one.get("kind") == KIND]
+    bundled = [entry for entry in bundle_files.manifest(str(bundle)).get("files", ()) if entry.get("kind") == KIND]
     if chart.chart.startswith(BUNDLE):
         wanted = chart.chart.removeprefix(BUNDLE)
-        found = [one for one in bundled if one["name"] == wanted and chart.version in ("", one["version"])]
-        found = [one for one in found if chart.sha256 in ("", one["sha256"])]
+        found = [entry for entry in bundled if entry["name"] == wanted and chart.version in ("", entry["version"])]
+        found = [entry for entry in found if chart.sha256 in ("", entry["sha256"])]
     elif chart.remote:
-        found = [one for one in bundled if one["sha256"] == chart.sha256][:1]
+        found = [entry for entry in bundled if entry["sha256"] == chart.sha256][:1]
         if not found and not (offline and chart.sha256):
             return _download(chart, find), ""
     else:
@@ -80,7 +82,7 @@ def _locate(chart: Chart, bundle: Path, find: Find, offline: bool) -> tuple[Path
         raise Refusal(
             f"The bundle {bundle} has {len(found)} matching charts for {chart.release}",
             f"{' '.join(filter(None, (chart.chart, chart.version)))} is needed, and it contains these charts: "
-            f"{', '.join(one['name'] + ' ' + one['version'] for one in bundled) or 'none'}",
+            f"{', '.join(row['name'] + ' ' + row['version'] for row in bundled) or 'none'}",
             "set version, check chart and sha256, and run build_bundle with the same inventory",
             rule="addons.bundle",
         )
@@ -116,8 +118,8 @@ def _download(chart: Chart, find: Find) -> Path:
 def _pull(chart: Chart, scratch: Path, ca_file: str) -> None:
     """helm pull takes a password only as an argument, so credentials go into its configuration files."""
     repositories = [{"name": "kubeops", "url": chart.repository}] if chart.repository else []
-    for one in repositories:
-        one.update(username=chart.username, password=chart.password, caFile=ca_file)
+    for repository in repositories:
+        repository.update(username=chart.username, password=chart.password, caFile=ca_file)
     listed = write_private(
         scratch / "repositories.yaml", json.dumps({"repositories": repositories}, ensure_ascii=False)
     )
@@ -162,7 +164,7 @@ def _chart_yaml(path: Path) -> bytes:
     if path.is_dir():
         return (path / "Chart.yaml").read_bytes()
     with tarfile.open(path) as archive:
-        member = next((one for one in archive if one.name.partition("/")[2] == "Chart.yaml"), None)
+        member = next((entry for entry in archive if entry.name.partition("/")[2] == "Chart.yaml"), None)
         content = archive.extractfile(member) if member else None
         if content is None:
             raise KeyError("Chart.yaml")

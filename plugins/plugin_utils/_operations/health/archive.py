@@ -78,9 +78,9 @@ def _secrets(host: Host, hosts: Iterable[str]) -> set[str]:
     """Values from Ansible Vault, and passwords in other variables. A node need not have them in any file."""
     vault, found = Vault(host), set()
     for name in hosts:
-        given = [one for one in observed.raw(host.hostvars, name) if not one.startswith("__")]
+        given = [key for key in observed.raw(host.hostvars, name) if not key.startswith("__")]
         found |= {form for text in vault.texts(name, given) for form in redaction.forms(text)}
-        for variable in (one for one in given if one in BY_NAME or "proxy" in one or redaction.SECRET_NAME.search(one)):
+        for variable in (key for key in given if key in BY_NAME or "proxy" in key or redaction.SECRET_NAME.search(key)):
             with suppress(AnsibleError):  # a value that cannot be templated has not reached a node
                 lines = _assignments(variable, host.hostvars[name][variable])
                 found |= redaction.secrets_in("\n".join(lines))

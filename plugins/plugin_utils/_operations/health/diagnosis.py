@@ -122,10 +122,10 @@ def _obstacle(host: Host, collected: PerHost) -> str:
     """Why it is no use to wait for test pods; empty if they may start."""
     evidence = [_observed(collected[name]) for name in host.group("control_plane")]
     stale = {
-        lease["name"] for one in evidence for lease in ((one.get("cluster") or {}).get("job") or {}).get("leases", ())
+        lease["name"] for node in evidence for lease in ((node.get("cluster") or {}).get("job") or {}).get("leases", ())
     }
     for name in (CONTROLLER_MANAGER, SCHEDULER):
-        if name in stale or all(name in (one.get("survey") or {}).get("failing", ()) for one in evidence):
+        if name in stale or all(name in (node.get("survey") or {}).get("failing", ()) for node in evidence):
             return f"no {name} works"
     seen = gathered(host, collected, NO_RESULTS)
     peers = (peer for node in seen.reachable for peer in node.observed.get("peers") or ())

@@ -77,8 +77,8 @@ def suspects(
     symptoms = rank.symptoms(seen)
     cases = differences.cases(seen, symptoms)
     components = {name: case.to_compare for name, case in cases.items() if case.to_compare}
-    issues = any(one.remedy in (ISSUE, GENERATE) for case in cases.values() for one in case.evident)
-    lost = any(one["kind"] == "ConfigMap" for one in _objects(seen))
+    issues = any(difference.remedy in (ISSUE, GENERATE) for case in cases.values() for difference in case.evident)
+    lost = any(fault["kind"] == "ConfigMap" for fault in _objects(seen))
     facts = [name for name, own in components.items() if not STEPS_OF.keys().isdisjoint(own)]
     healthy = [node for node in seen.control_planes if node.api_ready and "nodes" in node.cluster]
     best = min(healthy, key=lambda node: len(cases[node.host].failing) if node.host in cases else 0, default=None)
@@ -145,9 +145,14 @@ def parts(host: Host, components: Collection[str]) -> list[dict[str, Any]]:
 
 def files(host: Host, *, due: Sequence[Result]) -> dict[str, Any] | None:
     """Options of managed_files for only these files."""
-    names = {one["source"] for one in due if one["remedy"] == APPLY}
+    names = {difference["source"] for difference in due if difference["remedy"] == APPLY}
     wanted = (_options(host, name) or {} for name in sorted(names) if _CREATION[name].module == "managed_files")
-    found = [file for one in wanted for file in one["files"] if any(file["path"] == each["path"] for each in due)]
+    found = [
+        file
+        for entry in wanted
+        for file in entry["files"]
+        if any(file["path"] == difference["path"] for difference in due)
+    ]
     return {"files": found} if found else None
 
 
@@ -189,7 +194,11 @@ def _objects(seen: Evidence) -> Sequence[Result]:
 
 def _interrupts(case: differences.Case) -> bool:
     """Whether the repair stops an API server that has clients."""
-    stopped = {one.component for one in case.repairable if one.remedy == GENERATE or not one.damaged}
+    stopped = {
+        difference.component
+        for difference in case.repairable
+        if difference.remedy == GENERATE or not difference.damaged
+    }
     return case.node.api_ready and not stopped.isdisjoint((model.ETCD, model.API_SERVER))
 
 

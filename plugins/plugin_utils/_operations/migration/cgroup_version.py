@@ -36,7 +36,7 @@ def plan(scene: Scene) -> Part:
     differing = {name: state for name, state in states.items() if _wanted(scene, name) not in (0, state["version"])}
     entry = cast("Entry | None", scene.entry(KIND))
     if entry is None:
-        findings = [one for name, state in differing.items() for one in _obstacles(scene, name, state)]
+        findings = [finding for name, state in differing.items() for finding in _obstacles(scene, name, state)]
         if findings or not differing:
             return Part(findings=findings)
         text = f"cgroup v1 to v2 on {some(list(differing))}"
@@ -54,7 +54,7 @@ def plan(scene: Scene) -> Part:
         reboots=[name for name in nodes if name in differing],
         findings=[
             *_other_values(entry, wanted, differing),
-            *(one for name in forward for one in _driver(scene, name)),
+            *(finding for name in forward for finding in _driver(scene, name)),
             *_applications([name for name in forward if name in differing]),
         ],
     )

@@ -47,7 +47,9 @@ def questions(host: Host) -> dict[str, Any]:
     new = plugin in (FLANNEL, CALICO) and plugin not in (host.live.get("networks") or ())
     manifest = cluster.pod_network(host) if new and networks_or_none(host["kubeops_pod_subnet"]) else None
     items = json.loads(manifest["content"])["items"] if manifest else []
-    objects = [flannel.reference(one["apiVersion"], one["kind"], key(one).name, key(one).namespace) for one in items]
+    objects = [
+        flannel.reference(item["apiVersion"], item["kind"], key(item).name, key(item).namespace) for item in items
+    ]
     return {"plugin": plugin, "objects": objects}
 
 
@@ -123,17 +125,17 @@ def _masks(flags: Mapping[str, Any]) -> dict[str, str]:
 
 def _side(plugin: str, subnet: str, masks: Mapping[str, str]) -> Side:
     subnets = networks_or_none(subnet) if subnet else []
-    sizes = (masks.get(f"{MASK_FLAGS[0]}-ipv{one.version}", masks.get(MASK_FLAGS[0])) for one in subnets)
-    prefixes = [as_int(size, NODE_PREFIX[one.version]) for one, size in zip(subnets, sizes)]
+    sizes = (masks.get(f"{MASK_FLAGS[0]}-ipv{network.version}", masks.get(MASK_FLAGS[0])) for network in subnets)
+    prefixes = [as_int(size, NODE_PREFIX[network.version]) for network, size in zip(subnets, sizes)]
     return {"plugin": plugin, "subnets": list(map(str, subnets)), "prefixes": prefixes}
 
 
 def _current(state: State, wanted: Side) -> Side:
     """create_cluster changes the size only for new nodes, so the nodes' own ranges count."""
     stored = _side(" and ".join(state["networks"]), state["subnet"], _masks(state["flags"]))
-    sizes = Counter(tuple(ip_network(one).prefixlen for one in node["pod_cidrs"]) for node in state["nodes"].values())
-    other = [list(one) for one, __ in sizes.most_common() if list(one) != wanted["prefixes"]]
-    other = [one for one in other if len(one) == len(wanted["prefixes"])]
+    sizes = Counter(tuple(ip_network(cidr).prefixlen for cidr in node["pod_cidrs"]) for node in state["nodes"].values())
+    other = [list(prefixes) for prefixes, __ in sizes.most_common() if list(prefixes) != wanted["prefixes"]]
+    other = [prefixes for prefixes in other if len(prefixes) == len(wanted["prefixes"])]
     return {**stored, "prefixes": other[0] if other else wanted["prefixes"]}
 
 
@@ -199,13 +201,16 @@ def _ranges(state: State, new: Side) -> dict[str, Ranges] | None:
     assigned: dict[str, list[str]] = {name: [] for name in old}
     for subnet, prefix in zip(map(ip_network, new["subnets"]), new["prefixes"]):
         current = {
-            name: one for name, own in old.items() for one in map(ip_network, own) if one.version == subnet.version
+            name: pod_range
+            for name, own in old.items()
+            for pod_range in map(ip_network, own)
+            if pod_range.version == subnet.version
         }
         found = pod_ranges.assign(current, subnet, None if new["plugin"] == CALICO else prefix) if current else {}
         if found is None:
             return None
-        for name, one in found.items():
-            assigned[name].append(str(one))
+        for name, pod_range in found.items():
+            assigned[name].append(str(pod_range))
     return {name: {"old": old[name], "new": own} for name, own in assigned.items() if own != old[name]}
 
 

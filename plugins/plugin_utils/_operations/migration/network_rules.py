@@ -66,7 +66,7 @@ def unsupported(scene: Scene, state: State, old: Side, new: Side) -> Iterator[Fi
         message = "the pod network and the pod subnet cannot change in the same migration"
         fix = f"{keep} and run migrate_cluster; then change it, and run migrate_cluster again"
         yield Finding("migration.network", ERROR, message, fix, variable=SUBNET, value=subnet)
-    elif [":" in one for one in old["subnets"]] != [":" in one for one in new["subnets"]]:
+    elif [":" in cidr for cidr in old["subnets"]] != [":" in cidr for cidr in new["subnets"]]:
         message = "a migration keeps the IP families and their order"
         yield Finding("migration.network", ERROR, message, keep, variable=SUBNET, value=subnet)
     elif after == FLANNEL == before and not _is_ours(state):
@@ -76,7 +76,9 @@ def unsupported(scene: Scene, state: State, old: Side, new: Side) -> Iterator[Fi
 
 
 def _is_ours(state: State) -> bool:
-    return {"name": "kube-flannel-ds", "namespace": "kube-flannel"} in (one["metadata"] for one in state["flannel"])
+    return {"name": "kube-flannel-ds", "namespace": "kube-flannel"} in (
+        daemon_set["metadata"] for daemon_set in state["flannel"]
+    )
 
 
 def no_room(new: Side, nodes: int) -> Finding:
@@ -125,7 +127,7 @@ def obstacles(scene: Scene, state: State, entry: Entry) -> Iterator[Finding]:
 def _isolated_dns(state: State, plugin: str) -> Iterator[Finding]:
     """Policies add up, so one that allows something may be enough. The test of each node shows whether it is."""
     for direction in ("Ingress", "Egress"):
-        own = {one["name"]: one["dns"][direction] for one in state["policies"] if direction in one["dns"]}
+        own = {policy["name"]: policy["dns"][direction] for policy in state["policies"] if direction in policy["dns"]}
         if own and not any(own.values()):
             message = f"{plugin} would enforce {some(list(own))}, which denies all {direction.lower()} of CoreDNS"
             also = " and calico-kube-controllers" if plugin == "Calico" else ""
@@ -134,10 +136,13 @@ def _isolated_dns(state: State, plugin: str) -> Iterator[Finding]:
 
 
 def _old_subnet_in_use(state: State, entry: Entry) -> Iterator[Finding]:
-    for old, new in zip(*([ip_network(one) for one in side["subnets"]] for side in (entry["old"], entry["new"]))):
+    for old, new in zip(*([ip_network(cidr) for cidr in side["subnets"]] for side in (entry["old"], entry["new"]))):
         if pod_ranges.inside(new, old):
             continue
-        blocks = {one["name"]: [ip_network(cidr, strict=False) for cidr in one["blocks"]] for one in state["policies"]}
+        blocks = {
+            policy["name"]: [ip_network(cidr, strict=False) for cidr in policy["blocks"]]
+            for policy in state["policies"]
+        }
         outdated = [
             name
             for name, own in blocks.items()
@@ -183,8 +188,8 @@ def _calico(scene: Scene, state: State, entry: Entry) -> Iterator[Finding]:
         fix = "delete its CRDs: kubectl get crd -o name | grep projectcalico.org | xargs kubectl delete"
         yield Finding("migration.calico", ERROR, message, fix, CLUSTER)
     for subnet in map(ip_network, entry["new"]["subnets"]):
-        ranges = (ip_network(one) for node in state["nodes"].values() for one in node["pod_cidrs"])
-        free = subnet.num_addresses - sum(one.num_addresses for one in ranges if one.overlaps(subnet))
+        ranges = (ip_network(cidr) for node in state["nodes"].values() for cidr in node["pod_cidrs"])
+        free = subnet.num_addresses - sum(pod_range.num_addresses for pod_range in ranges if pod_range.overlaps(subnet))
         if free < CALICO_ADDRESSES * len(state["nodes"]):
             message = (
                 f"has {free} addresses outside the nodes' pod CIDRs, but Calico needs {CALICO_ADDRESSES} for each node"
@@ -195,9 +200,9 @@ def _calico(scene: Scene, state: State, entry: Entry) -> Iterator[Finding]:
 
 def _routes(scene: Scene, entry: Entry) -> Iterator[Finding]:
     """Pods would hide these destinations. What lies in the old subnet is hidden already, or is a route to pods."""
-    before, after = ([ip_network(one) for one in side["subnets"]] for side in (entry["old"], entry["new"]))
+    before, after = ([ip_network(cidr) for cidr in side["subnets"]] for side in (entry["old"], entry["new"]))
     for host, node in scene.nodes.items():
-        for subnet in (one for one in after if one not in before):
+        for subnet in (item for item in after if item not in before):
             for destination, interface in pod_ranges.hidden(node["kinds"]["network"]["routes"], subnet, before):
                 message = f"overlaps the node's route to {destination} ({interface}), which pods would hide"
                 fix = "choose a subnet that none of the routes in `ip route show table all` overlaps"
@@ -207,7 +212,7 @@ def _routes(scene: Scene, entry: Entry) -> Iterator[Finding]:
 def _pools(state: State, entry: Entry) -> Iterator[Finding]:
     if entry["new"]["plugin"] != CALICO:
         return
-    before, after = ([ip_network(one) for one in side["subnets"]] for side in (entry["old"], entry["new"]))
+    before, after = ([ip_network(subnet) for subnet in side["subnets"]] for side in (entry["old"], entry["new"]))
     for pool in state["pools"]:
         cidr, retired = ip_network(pool["cidr"]), pool["cidr"] in entry["retired_pools"]
         own = any(map(cidr.overlaps, before))
@@ -228,7 +233,7 @@ def policies(state: State, move: Move) -> Iterator[Finding]:
     """
     if not (move.replaces_plugin and state["policies"]):
         return
-    found = f"NetworkPolicies: {some([one['name'] for one in state['policies']], 10)}"
+    found = f"NetworkPolicies: {some([policy['name'] for policy in state['policies']], 10)}"
     if not state["enforced"] and move.plugin == CALICO:
         message = (
             f"{move.unwanted['plugin']} ignores the cluster's {found}. They begin to apply to a pod when it starts on "

@@ -95,9 +95,9 @@ def combined(scene: Scene, planned: Mapping[str, Part]) -> Plan:
         "pending": [name for name, state in scene.nodes.items() if state["pending"] and due[name] and not refused],
         "begins": bool(parts) and phase == BEGIN,
         "absent": absent,
-        "work": {name: [one for part in parts.values() for one in part.nodes.get(name, ())] for name in due},
-        "before": [one for part in parts.values() for one in part.before] if phase == BEGIN else [],
-        "after": [] if absent else [one for part in parts.values() for one in part.after],
+        "work": {name: [change for part in parts.values() for change in part.nodes.get(name, ())] for name in due},
+        "before": [change for part in parts.values() for change in part.before] if phase == BEGIN else [],
+        "after": [] if absent else [change for part in parts.values() for change in part.after],
         "stops_static_pods": any(part.stops_static_pods and part.nodes for part in parts.values()),
         "findings": [finding.as_dict() for finding in findings],
     }

@@ -21,7 +21,7 @@ def hidden(routes: Mapping[str, str], subnet: Network, used: Sequence[Network]) 
     for destination, interface in routes.items():
         route = ip_network(destination, strict=False)
         # Some VPNs replace the default route with its two halves.
-        if route.prefixlen > 1 and subnet.overlaps(route) and not any(inside(route, one) for one in used):
+        if route.prefixlen > 1 and subnet.overlaps(route) and not any(inside(route, pod_range) for pod_range in used):
             yield destination, interface
 
 
@@ -44,7 +44,11 @@ def assign(current: Mapping[str, Network], subnet: Network, prefix: int | None) 
 
 def _free(subnet: Network, prefix: int, taken: Iterable[Network]) -> Iterator[Network]:
     step, at = 1 << (subnet.max_prefixlen - prefix), int(subnet.network_address)
-    used = sorted((int(one.network_address), int(one.broadcast_address)) for one in taken if one.overlaps(subnet))
+    used = sorted(
+        (int(pod_range.network_address), int(pod_range.broadcast_address))
+        for pod_range in taken
+        if pod_range.overlaps(subnet)
+    )
     for first, last in (*used, (int(subnet.broadcast_address) + 1, 0)):
         while at + step <= first:
             yield type(subnet)((at, prefix))
@@ -57,5 +61,5 @@ def without(subnet: Network, parts: Iterable[Network]) -> list[Network]:
     left = [subnet]
     for part in parts:
         # mypy cannot tell that two overlapping networks are of one IP family.
-        left = [rest for one in left for rest in (one.address_exclude(part) if inside(part, one) else [one])]  # type: ignore[arg-type]
-    return sorted(left, key=lambda one: int(one.network_address))
+        left = [rest for gap in left for rest in (gap.address_exclude(part) if inside(part, gap) else [gap])]  # type: ignore[arg-type]
+    return sorted(left, key=lambda gap: int(gap.network_address))

@@ -84,11 +84,13 @@ def target(scene: Scene, name: str) -> str:
 
 def _begin(scene: Scene, differing: list[str]) -> dict[str, Before]:
     states = {name: seen(scene, name) for name in differing if _given(scene, name) == CONTAINERD}
-    return {name: {"runtime": one["name"], "containerd_runs": one["containerd_runs"]} for name, one in states.items()}
+    return {
+        name: {"runtime": state["name"], "containerd_runs": state["containerd_runs"]} for name, state in states.items()
+    }
 
 
 def _text(hosts: Mapping[str, Before]) -> str:
-    old = " and ".join(sorted({TITLES[one["runtime"]] for one in hosts.values()}))
+    old = " and ".join(sorted({TITLES[state["runtime"]] for state in hosts.values()}))
     return f"the container runtime of {some(list(hosts))} from {old} to containerd"
 
 

@@ -36,7 +36,9 @@ def start_test(
         return started
     addresses: list[str] = []
     for free in tested:
-        addresses += [one for one in free if one not in addresses and _target(one) not in started["services"]][:1]
+        addresses += [
+            address for address in free if address not in addresses and _target(address) not in started["services"]
+        ][:1]
     options = {"step": "expose_test_pods", "settings": {"namespace": started["namespace"], "addresses": addresses}}
     result = control_planes.run_on(started["control_plane"], f"{COLLECTION}migration", options)
     if result.get("failed"):

@@ -58,17 +58,17 @@ def plan(scene: Scene) -> Part:
         entry=entry,
         settings={"wanted": wanted, "unwanted": unwanted, "tested": tested},
         before=[
-            work(f"create a ServiceCIDR for {one}, and test a Service in it", "it is new", SECONDS) for one in added
+            work(f"create a ServiceCIDR for {cidr}, and test a Service in it", "it is new", SECONDS) for cidr in added
         ],
         after=[
-            work(f"delete the ServiceCIDR for {one}", "the inventory does not have it", SECONDS) for one in unwanted
+            work(f"delete the ServiceCIDR for {cidr}", "the inventory does not have it", SECONDS) for cidr in unwanted
         ],
-        findings=[*findings, *(one for subnet in unwanted for one in _needed(scene, state, subnet, wanted))],
+        findings=[*findings, *(finding for subnet in unwanted for finding in _needed(scene, state, subnet, wanted))],
     )
 
 
 def _without(subnets: Sequence[str], others: Sequence[str]) -> list[str]:
-    return [one for one in unique(subnets) if one not in others]
+    return [cidr for cidr in unique(subnets) if cidr not in others]
 
 
 def _text(old: Sequence[str], new: Sequence[str]) -> str:
@@ -77,15 +77,22 @@ def _text(old: Sequence[str], new: Sequence[str]) -> str:
 
 
 def _first(state: State) -> list[str]:
-    return [one["cidr"] for one in state["ranges"] if one["name"] == service_ranges.DEFAULT]
+    return [
+        service_range["cidr"] for service_range in state["ranges"] if service_range["name"] == service_ranges.DEFAULT
+    ]
 
 
 def _free(state: State, subnet: str, old: Sequence[str]) -> list[str]:
     """Two unused addresses that only this subnet has: the test's usual Service may get one of them."""
-    own, existing = ip_network(subnet), [ip_network(one) for one in (*_first(state), *old)]
+    own, existing = ip_network(subnet), [ip_network(cidr) for cidr in (*_first(state), *old)]
     parts = (part for part in pod_ranges.without(own, existing) if not any(map(part.overlaps, existing)))
-    addresses = (str(one) for part in parts for one in part.hosts())
-    return list(islice((one for one in addresses if service_ranges.holds(own, one) and one not in state["users"]), 2))
+    addresses = (str(address) for part in parts for address in part.hosts())
+    return list(
+        islice(
+            (address for address in addresses if service_ranges.holds(own, address) and address not in state["users"]),
+            2,
+        )
+    )
 
 
 def _refusal(rule: str, subnet: str, message: str, fix: str, host: str = "") -> Finding:
@@ -101,7 +108,7 @@ def _obstacles(scene: Scene, state: State, added: Sequence[str]) -> Iterator[Fin
         return
     network = scene.cluster["kinds"]["network"]
     pods = networks_or_none(",".join([network["subnet"], *(pool["cidr"] for pool in network["pools"])]))
-    existing = [ip_network(one["cidr"]) for one in state["ranges"]]
+    existing = [ip_network(service_range["cidr"]) for service_range in state["ranges"]]
     for subnet in map(ip_network, added):
         if taken := next(filter(subnet.overlaps, pods), None):
             message, fix = f"overlaps {taken}, from which pods get addresses", "choose another subnet"
@@ -122,11 +129,18 @@ def _obstacles(scene: Scene, state: State, added: Sequence[str]) -> Iterator[Fin
 def _needed(scene: Scene, state: State, subnet: str, wanted: Sequence[str]) -> Iterator[Finding]:
     """Why this subnet cannot be removed."""
     keep = f"add {subnet} to the list"
-    for one in state["ranges"]:
-        if one["cidr"] == subnet and not (one["ours"] or one["deleted"] or one["name"] == service_ranges.DEFAULT):
-            message = f"lacks {subnet} of the ServiceCIDR {one['name']}, which this collection has not created"
+    for service_range in state["ranges"]:
+        if service_range["cidr"] == subnet and not (
+            service_range["ours"] or service_range["deleted"] or service_range["name"] == service_ranges.DEFAULT
+        ):
+            message = (
+                f"lacks {subnet} of the ServiceCIDR {service_range['name']}, which this collection has not created"
+            )
             yield _refusal(
-                "migration.service_subnets", "", message, f"{keep}, or run kubectl delete servicecidr {one['name']}"
+                "migration.service_subnets",
+                "",
+                message,
+                f"{keep}, or run kubectl delete servicecidr {service_range['name']}",
             )
     if used := orphans(state, subnet, wanted):
         message = f"lacks {subnet}, which has the addresses of {counted(len(used), 'Service')}: {some(used, SHOWN)}"

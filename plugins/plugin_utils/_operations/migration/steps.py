@@ -43,7 +43,7 @@ def deploy_network(control_planes: ControlPlanes, host: Host, _options: Result, 
     options = network_rollout.pod_network(host) or {}
     items = json.loads(options["content"])["items"]
     if options["plugin"] == CALICO:
-        reserved = calico_pools.reservation([one for node in nodes.values() for one in node["pod_cidrs"]])
+        reserved = calico_pools.reservation([cidr for node in nodes.values() for cidr in node["pod_cidrs"]])
         first = [*(item for item in items if item["kind"] == "CustomResourceDefinition"), reserved]
         succeeded(control_planes.run(f"{COLLECTION}kube_apply", {"content": as_list(first)})[1])
     else:
@@ -92,7 +92,7 @@ def routes_for_both(host: Host, *, settings: Result, nodes: Result) -> dict[str,
 
 def peers(name: str, order: Sequence[str], busy: Sequence[str]) -> list[str]:
     """The nearest hosts before and after this one, so a changed and an unchanged one if there are both (pure)."""
-    others = [one for one in order if one == name or one not in busy]
+    others = [other for other in order if other == name or other not in busy]
     at = others.index(name)
     return [*others[max(0, at - 1) : at], *others[at + 1 : at + 2]]
 
@@ -115,19 +115,19 @@ def test_node(
     """
     if host["cluster_verify_depth"] == "quick":
         return {}
-    unchanged = unique(order.get("kubelets", ()), *order.get("batches", ()), [one for one in due if due[one]])
+    unchanged = unique(order.get("kubelets", ()), *order.get("batches", ()), [other for other in due if due[other]])
     everyone = [
-        one
-        for one in unique([one for one in due if one not in unchanged], unchanged)
-        if one in host["ansible_play_hosts"]
+        other
+        for other in unique([other for other in due if other not in unchanged], unchanged)
+        if other in host["ansible_play_hosts"]
     ]
     tested = [host.name, *peers(host.name, everyone, batch)]
     started = pod_test.start(
         control_planes,
         host,
         {
-            "without": [one for one in everyone if one not in tested]
-            + [one for one in host["ansible_play_hosts"] if one not in due],
+            "without": [other for other in everyone if other not in tested]
+            + [other for other in host["ansible_play_hosts"] if other not in due],
             "after_outage": host.name in reboots,
         },
     )

@@ -99,14 +99,14 @@ def _require_loopback(host: Host) -> None:
 
 def _cilium_behind(host: Host, config_maps: PerHost) -> list[str]:
     """Cilium's endpoints other than the new one."""
-    used = [one for name in host["ansible_play_hosts_all"] for one in config_maps[name].get("cilium", ())]
-    return [one for one in used if parse_endpoint(one) != parse_endpoint(str(host["kubeops_endpoint"]))]
+    used = [endpoint for name in host["ansible_play_hosts_all"] for endpoint in config_maps[name].get("cilium", ())]
+    return [endpoint for endpoint in used if parse_endpoint(endpoint) != parse_endpoint(str(host["kubeops_endpoint"]))]
 
 
 def _is_api_server(host: Host, endpoint: str) -> bool:
     """Whether the endpoint works without a load balancer."""
     port, nodes = int(host.setting("kubeops_api_port")), cluster_nodes(host.group("control_plane"), host.hostvars)
-    return parse_endpoint(endpoint) in [(one["address"], port) for one in nodes]
+    return parse_endpoint(endpoint) in [(node["address"], port) for node in nodes]
 
 
 def refuse_dropping(host: Host, *, balancers: PerHost, config_maps: PerHost) -> None:

@@ -55,12 +55,12 @@ def wait(seen: Evidence, now: datetime, deadline: str) -> dict[str, Any]:
 
 def _may_be_slow(seen: Evidence, causes: Sequence[Cause]) -> bool:
     """Whether nothing but probes says that something is wrong, while the cluster reports every Node as Ready."""
-    serves = bool(seen.node_objects) and all(one.get("ready") for one in seen.node_objects.values())
+    serves = bool(seen.node_objects) and all(item.get("ready") for item in seen.node_objects.values())
     own = [cause for cause in causes if not rank.is_application(cause)]
     # The test has waited for its pods already.
     return (
         serves
         and bool(own)
         and not seen.pod_test.failed
-        and all(one.certainty != CERTAIN and one.kind in FROM_ONE_PROBE for one in own)
+        and all(cause.certainty != CERTAIN and cause.kind in FROM_ONE_PROBE for cause in own)
     )

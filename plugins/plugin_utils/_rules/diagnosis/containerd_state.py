@@ -30,7 +30,7 @@ def repair(node: Node) -> tuple[str, Fix] | None:
     if node.runtime != "containerd":
         return None
     within = (
-        min((one["age"] for one in (node.observed.get("logs") or {}).get("containerd") or ()), default=0)
+        min((entry["age"] for entry in (node.observed.get("logs") or {}).get("containerd") or ()), default=0)
         + START_SECONDS
     )
     if line := node.search("containerd", *DATABASE, within=within, about=r"bolt|metadata|^panic|^containerd: "):

@@ -47,13 +47,15 @@ class Case:
 
     def symptoms(self, component: str) -> list[Cause]:
         """The findings that a fault of this component would explain."""
-        found = [one for kind in SYMPTOMS[component] for one in self.findings if one.kind == kind]
+        found = [cause for kind in SYMPTOMS[component] for cause in self.findings if cause.kind == kind]
         if component == model.KUBELET and self.node.control_plane and not self.node.api_ready:
             # It reports to its own API server, and asks that one to authorize requests.
-            found = [one for one in found if one.kind not in ("job.kubelet", "kubelet.not_ready")]
+            found = [cause for cause in found if cause.kind not in ("job.kubelet", "kubelet.not_ready")]
         # The runtime's configuration names only the sandbox image.
-        found = [one for one in found if one.kind != "start.image" or "sandbox image" in "".join(one.evidence)]
-        return [one for one in found if one.kind != "start.manifest" or f"{component}.yaml" in "".join(one.evidence)]
+        found = [cause for cause in found if cause.kind != "start.image" or "sandbox image" in "".join(cause.evidence)]
+        return [
+            cause for cause in found if cause.kind != "start.manifest" or f"{component}.yaml" in "".join(cause.evidence)
+        ]
 
     def is_ours(self, component: str) -> bool:
         """A load balancer may be installed, but not in use."""
@@ -71,20 +73,28 @@ class Case:
     @cached_property
     def surveyed(self) -> list[Difference]:
         """What the node has found by itself."""
-        return [Difference(**one) for one in self.node.survey["damage"] if self.is_ours(one["component"])]
+        return [Difference(**entry) for entry in self.node.survey["damage"] if self.is_ours(entry["component"])]
 
     @cached_property
     def evident(self) -> list[Difference]:
         """The differences that need no comparison to be causes."""
-        found = [one for one in self.surveyed if one.damaged or one.component in self.failing]
-        if any(one.kind == "job.token" for one in self.findings):  # the API server has read the wrong key
-            found = [replace(one, damaged=False) if "/sa." in one.path else one for one in found]
-        return list({one.path: one for one in (*found, *peers.other_token_key(self.seen, self.node))}.values())
+        found = [
+            difference for difference in self.surveyed if difference.damaged or difference.component in self.failing
+        ]
+        if any(cause.kind == "job.token" for cause in self.findings):  # the API server has read the wrong key
+            found = [
+                replace(difference, damaged=False) if "/sa." in difference.path else difference for difference in found
+            ]
+        return list(
+            {
+                difference.path: difference for difference in (*found, *peers.other_token_key(self.seen, self.node))
+            }.values()
+        )
 
     @property
     def explained(self) -> bool:
         """Whether something other than its files keeps the node from working."""
-        return any(one.kind in NOT_FROM_FILES for one in self.findings)
+        return any(cause.kind in NOT_FROM_FILES for cause in self.findings)
 
     @cached_property
     def unexplained(self) -> list[str]:
@@ -92,7 +102,7 @@ class Case:
         if self.explained:
             return []
         down = self.node.survey["failing"]
-        known = {one.component for one in self.evident} | {name for name in down if down[name] == STOPPED}
+        known = {difference.component for difference in self.evident} | {name for name in down if down[name] == STOPPED}
         if self.node.etcd.get("error") and model.ETCD not in self.node.survey["components"]:
             known.add(model.ETCD)
         if (
@@ -106,41 +116,55 @@ class Case:
     @property
     def to_compare(self) -> list[str]:
         """The components whose wanted files have to be generated."""
-        return sorted({*self.unexplained, *(one.component for one in self.evident if self._must_generate(one))})
+        return sorted(
+            {
+                *self.unexplained,
+                *(difference.component for difference in self.evident if self._must_generate(difference)),
+            }
+        )
 
     @cached_property
     def differences(self) -> list[Difference]:
         """Those that are causes."""
-        if any(one.kind in DISTORT_FILES for one in self.findings):
+        if any(cause.kind in DISTORT_FILES for cause in self.findings):
             return []
         compared = {
-            one["path"]: Difference(**one) for one in (self.node.observed.get("compared") or {}).get("differences", ())
+            entry["path"]: Difference(**entry)
+            for entry in (self.node.observed.get("compared") or {}).get("differences", ())
         }
-        found = [self._confirmed(one, compared.get(one.path)) for one in self.evident]
+        found = [self._confirmed(difference, compared.get(difference.path)) for difference in self.evident]
         drift = [*compared.values(), *peers.additions(self.seen, self.node)] if self.unexplained else []
         drift = list(migrating.differences(self.seen, self.node, drift))
         for name in self.unexplained:
-            if not any(one.component in NEEDS[name] for one in found):
-                suspects = _latest([one for one in drift if one.component == name and self._is_suspect(one)])
+            if not any(difference.component in NEEDS[name] for difference in found):
+                suspects = _latest(
+                    [
+                        difference
+                        for difference in drift
+                        if difference.component == name and self._is_suspect(difference)
+                    ]
+                )
                 found += suspects or self._besides_settings(name)
         for name, why in self.node.survey["failing"].items():
-            known = self.symptoms(name) or any(one.component == name for one in found)
+            known = self.symptoms(name) or any(difference.component == name for difference in found)
             if name in (model.RUNTIME, *model.BALANCERS) and self.is_ours(name) and not (known or self.explained):
                 found.append(Difference(name, why, name, RESTART))
         usable = migrating.differences(self.seen, self.node, _without_effects(found))
-        return [peers.with_donors(self.seen, self.node, one) for one in usable]
+        return [peers.with_donors(self.seen, self.node, difference) for difference in usable]
 
     @cached_property
     def repairable(self) -> list[Difference]:
         """Without those whose component cannot be repaired, or needs one that cannot."""
-        blocked = model.dependents({one.component for one in self.differences if one.obstacle})
-        return [one for one in self.differences if one.component not in blocked]
+        blocked = model.dependents({difference.component for difference in self.differences if difference.obstacle})
+        return [difference for difference in self.differences if difference.component not in blocked]
 
     def _besides_settings(self, component: str) -> list[Difference]:
         """What else the kubelet starts with: a checkpoint that it names when it exits, or its environment."""
         if component != model.KUBELET:
             return []
-        exits = (line for one in self.symptoms(component) if one.kind == "kubelet.stopped" for line in one.evidence)
+        exits = (
+            line for cause in self.symptoms(component) if cause.kind == "kubelet.stopped" for line in cause.evidence
+        )
         if found := CHECKPOINT.search(" ".join(exits)):
             return [Difference(found[0], "is a checkpoint that the kubelet rejects", component, model.REMOVE)]
         return list(peers.variables(self.seen, self.node, component))
@@ -171,16 +195,16 @@ class Case:
 
     def _everywhere(self, component: str) -> bool:
         """Whether a symptom shows that the peers do not work either, although they pass their health checks."""
-        return any(len(one.hosts) > 1 or CLUSTER in one.hosts for one in self.symptoms(component))
+        return any(len(cause.hosts) > 1 or CLUSTER in cause.hosts for cause in self.symptoms(component))
 
     def causes(self) -> Iterator[Cause]:
         """One for each component. It keeps the rule id of the symptom that it explains."""
         for component in NEEDS:
-            if own := [one for one in self.differences if one.component == component]:
-                symptoms = [one for one in self.symptoms(component) if not one.rule.startswith("unhealthy.")]
+            if own := [difference for difference in self.differences if difference.component == component]:
+                symptoms = [cause for cause in self.symptoms(component) if not cause.rule.startswith("unhealthy.")]
                 symptoms = [*self._missing_image(component), *symptoms]
-                lines = [self.node.quote(one.path, _describe(one)) for one in own]
-                lines += [line for one in symptoms[:1] for line in one.evidence[:2]]
+                lines = [self.node.quote(difference.path, _describe(difference)) for difference in own]
+                lines += [line for cause in symptoms[:1] for line in cause.evidence[:2]]
                 if working := component in self.node.survey["failing"] and peers.healthy(
                     self.seen, self.node, component
                 ):
@@ -194,26 +218,28 @@ class Case:
                     rule, (self.node.host,), what, tuple(lines), self._fix(own), certainty, f"files.{component}"
                 )
 
-    def _is_proven(self, one: Difference) -> bool:
+    def _is_proven(self, difference: Difference) -> bool:
         """A restart is a guess. Damage that outlasts its repair is the effect of something else."""
-        return one.damaged and one.remedy != RESTART and not self.repaired_in_vain(one)
+        return difference.damaged and difference.remedy != RESTART and not self.repaired_in_vain(difference)
 
-    def repaired_in_vain(self, one: Difference) -> bool:
+    def repaired_in_vain(self, difference: Difference) -> bool:
         """Whether the last repair left this difference, and none of its component's files has changed since."""
         last = self.node.survey.get("in_vain")
-        if not last or last["problems"].get(one.path) != one.problem:
+        if not last or last["problems"].get(difference.path) != difference.problem:
             return False
-        ages = [file["age"] for file in self.node.survey["files"].values() if file["component"] == one.component]
-        return not any(0 < age < last["age"] - 1 for age in (one.age, *ages))
+        ages = [file["age"] for file in self.node.survey["files"].values() if file["component"] == difference.component]
+        return not any(0 < age < last["age"] - 1 for age in (difference.age, *ages))
 
-    def _after_vain_repair(self, one: Difference) -> Fix:
+    def _after_vain_repair(self, difference: Difference) -> Fix:
         tried = f"repair_cluster tried this {_ago(self.node.survey['in_vain']['age'])}, and it did not help"
         then = "Run it again only after you have removed the reason"
-        if one.remedy == RESTART:
-            units = self.node.runtime_units if one.component == model.RUNTIME else ()
-            log = journal(*units or [one.component if one.component in model.BALANCERS else model.KUBELET])
-            return Fix(f"{tried}. Read why {one.component} fails. {then}", log)
-        directory = shlex.quote(str(PurePosixPath(one.path).parent))
+        if difference.remedy == RESTART:
+            units = self.node.runtime_units if difference.component == model.RUNTIME else ()
+            log = journal(
+                *units or [difference.component if difference.component in model.BALANCERS else model.KUBELET]
+            )
+            return Fix(f"{tried}. Read why {difference.component} fails. {then}", log)
+        directory = shlex.quote(str(PurePosixPath(difference.path).parent))
         shown = inspect(f"findmnt --target {directory}; df -h {directory}; df -i {directory}; ls -la {directory}")
         causes = "Check the mount options and the space of its directory, and whether another tool writes the file"
         return Fix(f"{tried}. {causes}. {then}", shown)
@@ -221,25 +247,25 @@ class Case:
     def _missing_image(self, component: str) -> list[Cause]:
         """The findings that this component's static pod waits for its image."""
         pod = f"{component}-{self.node.name}"
-        return [one for one in self.findings if one.kind == "start.image" and pod in "".join(one.evidence)]
+        return [cause for cause in self.findings if cause.kind == "start.image" and pod in "".join(cause.evidence)]
 
     def _fix(self, own: Sequence[Difference]) -> Fix:
         if own[0] not in self.repairable:
-            blocked = next(one for one in (*own, *self.differences) if one.obstacle)
+            blocked = next(difference for difference in (*own, *self.differences) if difference.obstacle)
             text = f"repair_cluster cannot restore {blocked.path}, because {blocked.obstacle}"
             return Fix(text, inspect(f"ls -lR {paths.BACKUPS}"))
         if all(map(self.repaired_in_vain, own)):
             return self._after_vain_repair(own[0])
         risks = []
-        if not all(one.damaged for one in own):
+        if not all(difference.damaged for difference in own):
             risks.append("someone may have changed it on purpose")
-        if any(CHECKPOINT.match(one.path) for one in own):
+        if any(CHECKPOINT.match(difference.path) for difference in own):
             risks.append("pods with exclusive CPUs or memory must be restarted afterwards")
-        if not self.seen.api_available and any(one.remedy in (GENERATE, model.ISSUE) for one in own):
+        if not self.seen.api_available and any(difference.remedy in (GENERATE, model.ISSUE) for difference in own):
             risks.append("no API server responds, so settings that are not in the inventory are left out")
-        if any("/sa." in one.path and not one.damaged for one in own):
+        if any("/sa." in difference.path and not difference.damaged for difference in own):
             risks.append("pods that have a token from the wrong key must be restarted afterwards")
-        text = f"{some([one.change for one in own])}. What is replaced is kept in {paths.BACKUPS}"
+        text = f"{some([difference.change for difference in own])}. What is replaced is kept in {paths.BACKUPS}"
         return Fix(text, REPAIR, risk="; ".join(risks))
 
     def with_last_change(self, finding: Cause) -> Cause:
@@ -264,7 +290,10 @@ def _leader_has(seen: Evidence, checksum: str) -> bool:
 
 def _latest(drift: Sequence[Difference]) -> list[Difference]:
     """If something has changed recently, older differences are not to blame."""
-    return sorted([one for one in drift if one.age < RECENT_SECONDS] or drift, key=lambda one: one.age)
+    return sorted(
+        [difference for difference in drift if difference.age < RECENT_SECONDS] or drift,
+        key=lambda difference: difference.age,
+    )
 
 
 def _ago(seconds: int) -> str:
@@ -278,8 +307,13 @@ def _without_effects(found: Sequence[Difference]) -> list[Difference]:
     return [kept for kept in found if kept.problem != model.MISSING or f"={kept.path}'" not in added]
 
 
-def _describe(one: Difference) -> str:
-    return "; ".join((*(one.lines or [f"it {one.problem}"]), *([f"changed {_ago(one.age)}"] if one.age else ())))
+def _describe(difference: Difference) -> str:
+    return "; ".join(
+        (
+            *(difference.lines or [f"it {difference.problem}"]),
+            *([f"changed {_ago(difference.age)}"] if difference.age else ()),
+        )
+    )
 
 
 def cases(seen: Evidence, findings: Sequence[Cause]) -> Mapping[str, Case]:
@@ -308,13 +342,13 @@ def explain(seen: Evidence, findings: Sequence[Cause]) -> list[Cause]:
     first = [cause for case in by_host.values() if case.failing for cause in case.causes()]
     last = [cause for case in by_host.values() if not case.failing for cause in case.causes()]
     replaced = {(cause.rule, cause.hosts) for cause in first}
-    kept = [one for one in findings if (one.rule, one.hosts) not in replaced or one.kind in NOT_FROM_FILES]
+    kept = [cause for cause in findings if (cause.rule, cause.hosts) not in replaced or cause.kind in NOT_FROM_FILES]
     alone = {(host,): case for host, case in by_host.items()}
-    kept = [alone[one.hosts].with_last_change(one) if one.hosts in alone else one for one in kept]
+    kept = [alone[cause.hosts].with_last_change(cause) if cause.hosts in alone else cause for cause in kept]
     # With node, the run leaves API objects alone, which someone may have removed on purpose.
     due = [host for host, case in by_host.items() if not all(map(case.repaired_in_vain, case.repairable))]
     nodes = playbook("repair_cluster", node=",".join(due))
-    return [_with_repair(one, nodes) for one in (*first, *kept, *last)]
+    return [_with_repair(cause, nodes) for cause in (*first, *kept, *last)]
 
 
 def _with_repair(cause: Cause, for_nodes: Command) -> Cause:

@@ -38,8 +38,8 @@ class Break(NamedTuple):
 def broken(seen: Evidence) -> Mapping[str, frozenset[str]]:
     """By host, the layers that the failed paths point to."""
     found: dict[str, frozenset[str]] = {}
-    for one in breaks(seen):
-        found.update({host: found.get(host, frozenset()) | {one.layer} for host in one.hosts})
+    for failure in breaks(seen):
+        found.update({host: found.get(host, frozenset()) | {failure.layer} for host in failure.hosts})
     return found
 
 
@@ -57,7 +57,7 @@ def breaks(seen: Evidence) -> list[Break]:
         own = [edge for edge in edges.get(layer, ()) if cut.isdisjoint((edge.source, edge.target))]
         here = list(blame(layer, own))
         found += here
-        cut.update(host for one in here if layer in (LOCAL, REMOTE) for host in one.hosts)
+        cut.update(host for failure in here if layer in (LOCAL, REMOTE) for host in failure.hosts)
     return found
 
 
@@ -99,7 +99,7 @@ def _edges(seen: Evidence) -> dict[str, list[Edge]]:
     dns_down = bool(seen.failed_paths(paths.DNS_POD)) or not seen.pod_test.dns_endpoints
     api_down = bool(seen.failed_paths(paths.API_SERVER))
     for host, probes in seen.paths.items():
-        proxied = not any(one["seen"] for one in probes if one["kind"] == paths.DNS_SERVICE)
+        proxied = not any(attempt["seen"] for attempt in probes if attempt["kind"] == paths.DNS_SERVICE)
         for probe in probes:
             kind, target = probe["kind"], _host(seen, probe["node"]) if "node" in probe else host
             if kind == paths.API_SERVER:

@@ -36,25 +36,27 @@ def lines(seen: Evidence) -> list[str]:
 
 def differences(seen: Evidence, node: Node, found: Iterable[Difference]) -> Iterator[Difference]:
     """A repair must neither change a node ahead of its turn, nor change it back. Damage is still a finding."""
-    for one in found:
-        if not _is_changed(seen, node, one):
-            yield one
-        elif one.damaged and one.remedy != RESTART:
-            yield replace(one, obstacle=NOT_WRITTEN)
+    for difference in found:
+        if not _is_changed(seen, node, difference):
+            yield difference
+        elif difference.damaged and difference.remedy != RESTART:
+            yield replace(difference, obstacle=NOT_WRITTEN)
 
 
-def _is_changed(seen: Evidence, node: Node, one: Difference) -> bool:
+def _is_changed(seen: Evidence, node: Node, difference: Difference) -> bool:
     """Whether the migration decides what this file has, or whether this service runs."""
-    if one.remedy == RESTART:
-        return bool(node.half_changed) and one.component == model.RUNTIME
-    is_setting = one.remedy in (APPLY, GENERATE) or (one.remedy == REMOVE and one.path.startswith("/etc/"))
-    if not (seen.migration and is_setting) or one.path == paths.KUBELET_CONF:
+    if difference.remedy == RESTART:
+        return bool(node.half_changed) and difference.component == model.RUNTIME
+    is_setting = difference.remedy in (APPLY, GENERATE) or (
+        difference.remedy == REMOVE and difference.path.startswith("/etc/")
+    )
+    if not (seen.migration and is_setting) or difference.path == paths.KUBELET_CONF:
         return False
-    if one.component in (model.RUNTIME, model.KUBELET):
+    if difference.component in (model.RUNTIME, model.KUBELET):
         return seen.migration.changes_nodes
-    if one.component == model.CONTROLLER_MANAGER:  # with an API server, it is generated from the stored settings
-        return bool(seen.migration.network) and one.remedy == GENERATE and not seen.node_objects
-    return bool(seen.migration.network) and one.component == model.NETWORK and one.source != "kernel"
+    if difference.component == model.CONTROLLER_MANAGER:  # with an API server, it is generated from the stored settings
+        return bool(seen.migration.network) and difference.remedy == GENERATE and not seen.node_objects
+    return bool(seen.migration.network) and difference.component == model.NETWORK and difference.source != "kernel"
 
 
 def with_usable_fix(seen: Evidence, cause: Cause) -> Cause:

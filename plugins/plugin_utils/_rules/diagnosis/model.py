@@ -346,7 +346,7 @@ class Evidence:
         best = max(self.nodes, key=lambda node: (node.api_ready, node.control_plane))
         others = (node for node in self.reachable if node.member and not node.control_plane)
         known = (self.node_objects.get(node.name) or {} for node in (*self.control_planes[:3], *islice(others, 3)))
-        kubelets = [f"{bracket(address)}:{KUBELET_PORT}" for one in known for address in one.get("addresses", ())[:1]]
+        kubelets = [f"{bracket(address)}:{KUBELET_PORT}" for item in known for address in item.get("addresses", ())[:1]]
         given = [f"{bracket(node.address)}:{KUBELET_PORT}" for node in self.reachable[:6] if node.address]
         peers = tuple(filter(None, (self.endpoint, *(kubelets or given))))
         return Access(self.commands, best.host, best.cluster.get("url", ""), peers)
@@ -456,7 +456,7 @@ def is_unanswered(path: Probe) -> bool:
 
 def _is_starting(reason: str) -> bool:
     """The reason lists what each container waits for."""
-    return all(re.search("ContainerCreating|PodInitializing", one) for one in reason.split("; "))
+    return all(re.search("ContainerCreating|PodInitializing", part) for part in reason.split("; "))
 
 
 def quote_pod(pod: SystemPod) -> str:

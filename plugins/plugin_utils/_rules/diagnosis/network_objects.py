@@ -30,24 +30,24 @@ AMBIGUOUS = frozenset(("live.pod_network", "pods.mtu", "pods.sandbox"))
 
 def _marked(seen: Evidence, findings: Sequence[Cause]) -> list[Cause]:
     """Tell a pod network that lacks pods from other workloads that do."""
-    agents = [one for one in seen.cluster.get("workloads") or () if one["app"] in AGENTS]
-    names = [f" {one['namespace']}/{one['name']} " for one in agents]
-    prefixes = [f"{one['name']}-" for one in agents]
+    agents = [workload for workload in seen.cluster.get("workloads") or () if workload["app"] in AGENTS]
+    names = [f" {workload['namespace']}/{workload['name']} " for workload in agents]
+    prefixes = [f"{workload['name']}-" for workload in agents]
 
-    def lacks_agents(one: Cause) -> bool:
-        if one.kind == "start.image":
-            return any(prefix in line for prefix in prefixes for line in one.evidence)
-        about_agents = one.rule == "addons.missing" or any(name in one.what for name in names)
-        return one.kind in ("live.workload", "live.lacking") and about_agents
+    def lacks_agents(cause: Cause) -> bool:
+        if cause.kind == "start.image":
+            return any(prefix in line for prefix in prefixes for line in cause.evidence)
+        about_agents = cause.rule == "addons.missing" or any(name in cause.what for name in names)
+        return cause.kind in ("live.workload", "live.lacking") and about_agents
 
-    return [replace(one, kind=NO_AGENT) if lacks_agents(one) else one for one in findings]
+    return [replace(cause, kind=NO_AGENT) if lacks_agents(cause) else cause for cause in findings]
 
 
 def unexplained(seen: Evidence, findings: Sequence[Cause]) -> set[str]:
     """The kinds of the pod network's failures that no other finding explains."""
     marked = _marked(seen, findings)
     index = Index(marked)
-    return {one.kind for one in marked if one.kind in FAILURES | AMBIGUOUS and not index.causes_of(one)}
+    return {cause.kind for cause in marked if cause.kind in FAILURES | AMBIGUOUS and not index.causes_of(cause)}
 
 
 def blamed(seen: Evidence, findings: Sequence[Cause]) -> list[Difference]:
@@ -55,27 +55,33 @@ def blamed(seen: Evidence, findings: Sequence[Cause]) -> list[Difference]:
     found = seen.network_objects.get("differences") or ()
     kinds = unexplained(seen, findings) if found else set()
 
-    def counts(one: Difference) -> bool:
-        if one["pending"]:  # but the inventory may have been corrected after a run that broke the network
-            return _is_recent(one) and "pods.agent" in kinds
-        return one["missing"] or _is_recent(one) or not kinds.isdisjoint(FAILURES)
+    def counts(difference: Difference) -> bool:
+        if difference["pending"]:  # but the inventory may have been corrected after a run that broke the network
+            return _is_recent(difference) and "pods.agent" in kinds
+        return difference["missing"] or _is_recent(difference) or not kinds.isdisjoint(FAILURES)
 
     return list(filter(counts, found)) if kinds else []
 
 
-def _is_recent(one: Difference) -> bool:
-    return one["age"] is not None and one["age"] < RECENT_SECONDS
+def _is_recent(difference: Difference) -> bool:
+    return difference["age"] is not None and difference["age"] < RECENT_SECONDS
 
 
-def problem(one: Difference) -> str:
+def problem(difference: Difference) -> str:
     """What is wrong with the object, as a predicate."""
-    return "is missing" if one["missing"] else f"differs from the inventory's manifest in {some(one['fields'])}"
+    return (
+        "is missing"
+        if difference["missing"]
+        else f"differs from the inventory's manifest in {some(difference['fields'])}"
+    )
 
 
-def _evidence(one: Difference) -> str:
-    by = f", set by {some(one['managers'])}" if one["managers"] else ""
-    age = "" if one["age"] is None else f"; changed {duration.describe(timedelta(seconds=one['age']))} ago"
-    return f"the {one['object']} {problem(one)}{by}{age}"
+def _evidence(difference: Difference) -> str:
+    by = f", set by {some(difference['managers'])}" if difference["managers"] else ""
+    age = (
+        "" if difference["age"] is None else f"; changed {duration.describe(timedelta(seconds=difference['age']))} ago"
+    )
+    return f"the {difference['object']} {problem(difference)}{by}{age}"
 
 
 def explain(seen: Evidence, findings: Sequence[Cause]) -> list[Cause]:
@@ -83,7 +89,7 @@ def explain(seen: Evidence, findings: Sequence[Cause]) -> list[Cause]:
     found = blamed(seen, findings)
     if not found:
         return [*findings, *_not_compared(seen, findings)]
-    missing = all(one["missing"] for one in found)
+    missing = all(difference["missing"] for difference in found)
     what = f"the pod network's {found[0]['object']} {problem(found[0])}"
     what += f", and {len(found) - 1} more" if len(found) > 1 else ""
     text = "repair_cluster applies these objects from the inventory, and restarts the pod network's agents"
@@ -95,7 +101,9 @@ def explain(seen: Evidence, findings: Sequence[Cause]) -> list[Cause]:
         what,
         tuple(map(_evidence, found)),
         fix if missing else replace(fix, risk=risk),
-        CERTAIN if any(one["missing"] and one["object"].startswith("DaemonSet") for one in found) else LIKELY,
+        CERTAIN
+        if any(difference["missing"] and difference["object"].startswith("DaemonSet") for difference in found)
+        else LIKELY,
         NETWORK_OBJECTS,
     )
     return [cause, *_marked(seen, findings)]

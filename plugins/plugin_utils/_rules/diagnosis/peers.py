@@ -70,7 +70,7 @@ def other_token_key(seen: Evidence, node: Node) -> Iterator[Difference]:
     peers = [peer for peer in _same_cluster(seen.control_planes, node) if peer.survey["token_keys"]]
     if not (own and peers) or any(own.intersection(peer.survey["token_keys"]) for peer in peers):
         return
-    ages = [one.survey["files"][KEY_PLACE.cert]["age"] for one in (node, peers[0])]
+    ages = [holder.survey["files"][KEY_PLACE.cert]["age"] for holder in (node, peers[0])]
     if len(peers) > 1 or ages[0] < ages[1]:
         problem = f"and sa.pub are not the ServiceAccount keys of {some([peer.host for peer in peers])}"
         majority = len(peers) > 1 and len({checksum(peer, KEY_PLACE.key) for peer in peers}) == 1
@@ -81,7 +81,7 @@ def other_token_key(seen: Evidence, node: Node) -> Iterator[Difference]:
 
 
 def _damaged(node: Node, names: Sequence[str]) -> bool:
-    return any(one["path"] in names for one in node.survey["damage"])
+    return any(difference["path"] in names for difference in node.survey["damage"])
 
 
 def _same_cluster(nodes: Sequence[Node], node: Node) -> Iterator[Node]:
@@ -121,7 +121,9 @@ def _shared(seen: Evidence, node: Node, difference: Difference) -> Difference:
     if not donors:
         fix = "Run diagnose_cluster without --limit" if seen.partial else FROM_BACKUP
         return replace(difference, obstacle=f"no other control plane node of this run has an intact copy. {fix}")
-    names = [path for path in (pair if node.control_plane else pair[:1]) if all(checksum(one, path) for one in donors)]
+    names = [
+        path for path in (pair if node.control_plane else pair[:1]) if all(checksum(donor, path) for donor in donors)
+    ]
     versions = {tuple(checksum(peer, path) for path in names) for peer in donors}
     if len(versions) > 1:
         return replace(difference, obstacle="the other control plane nodes have different copies. Copy the right one")

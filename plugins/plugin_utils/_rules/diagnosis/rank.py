@@ -120,7 +120,7 @@ def ranked(seen: Evidence) -> list[Cause]:
     fix = Fix("start the cluster when the planned work is done", playbook("start_cluster"))
     stopped = Cause("node.held", held, "stop_cluster has stopped the host's services", (), fix)
     # A stopped cluster looks like one that needs a rescue.
-    others = [one for one in symptoms(seen) if not {*one.hosts} <= {*held}]
+    others = [cause for cause in symptoms(seen) if not {*cause.hosts} <= {*held}]
     return _ranked(seen, [stopped, *others]) if seen.api_available else [stopped]
 
 
@@ -131,13 +131,17 @@ def _ranked(seen: Evidence, observed: Sequence[Cause]) -> list[Cause]:
     observations = [cause for cause in explained if cause.rule.startswith("unhealthy.")]
     hints = [cause for cause in found if cause.kind == UNPROVEN]
     found = [cause for cause in found if cause.kind != UNPROVEN]
-    located = {host for one in found if one.certainty != POSSIBLE and not is_application(one) for host in one.hosts}
+    located = {
+        host for cause in found if cause.certainty != POSSIBLE and not is_application(cause) for host in cause.hosts
+    }
     guesses = [cause for cause in found if cause.certainty == POSSIBLE and located.isdisjoint(cause.hosts)]
     found = [cause for cause in found if cause.certainty != POSSIBLE] + guesses
     # Almost any fault makes probes fail, so they are worth reading only if no rule about the cluster has matched.
-    unlocated = all(map(is_application, found)) and not any(one.kind.startswith("test.") for one in observations)
+    unlocated = all(map(is_application, found)) and not any(cause.kind.startswith("test.") for cause in observations)
     found += [*observations, *(rules_unhealthy.failed_probes(seen) if unlocated else ()), *hints]
-    found = _causes_first(sorted(_merged(found), key=lambda one: (is_application(one), CERTAINTY.index(one.certainty))))
+    found = _causes_first(
+        sorted(_merged(found), key=lambda cause: (is_application(cause), CERTAINTY.index(cause.certainty)))
+    )
     return [*found, *(rules_pod_test.not_tested(seen) if all(map(is_application, found)) else ())]
 
 
@@ -150,7 +154,7 @@ def is_application(cause: Cause) -> bool:
 
 def summary(seen: Evidence, causes: Sequence[Cause]) -> list[str]:
     """What was tested, if the cluster itself has no finding."""
-    if not all(is_application(one) or one.rule == rules_pod_test.NOT_TESTED for one in causes):
+    if not all(is_application(cause) or cause.rule == rules_pod_test.NOT_TESTED for cause in causes):
         return []
     tested = [f"services, disks, clocks, logs and certificates of {counted(len(seen.reachable), 'host')}"]
     if surveyed := sum(bool(node.survey) for node in seen.reachable):

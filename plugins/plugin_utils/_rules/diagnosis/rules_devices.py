@@ -22,9 +22,9 @@ def lost(seen: Evidence) -> Iterator[Cause]:
         missing: Sequence[extended.Shortage] = found.get("missing_resources") or ()
         if not (missing and found["ready"]):
             continue
-        proven = any(one["allocatable"] < one["before"] for one in missing)
-        what = f"the node has lost {', '.join(one['resource'] for one in missing)}"
-        lines = tuple(f"Node {node.name}: offers {extended.describe(one)}" for one in missing)
+        proven = any(shortage["allocatable"] < shortage["before"] for shortage in missing)
+        what = f"the node has lost {', '.join(shortage['resource'] for shortage in missing)}"
+        lines = tuple(f"Node {node.name}: offers {extended.describe(shortage)}" for shortage in missing)
         certainty, kind = (CERTAIN, RULE) if proven else (LIKELY, UNPROVEN)
         yield Cause(RULE, (node.host,), what, lines, _fix(node.name, proven), certainty, kind)
 

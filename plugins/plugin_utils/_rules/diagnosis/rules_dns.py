@@ -52,11 +52,11 @@ def loop(seen: Evidence) -> Iterator[Cause]:
 def _bypass(seen: Evidence) -> Fix:
     """Forward to the servers behind the nodes' stub resolvers. Without any, serve at least the cluster's names."""
     named = (
-        one
+        server
         for node in seen.reachable
-        for one in (*node.network.get("upstreams", ()), *node.network.get("nameservers", ()))
+        for server in (*node.network.get("upstreams", ()), *node.network.get("nameservers", ()))
     )
-    servers = [one for one in dict.fromkeys(named) if as_address(one) and not one.startswith(LOOPBACK)][:3]
+    servers = [server for server in dict.fromkeys(named) if as_address(server) and not server.startswith(LOOPBACK)][:3]
     # Nothing is in the zone invalid (RFC 6761).
     old, new = (
         "forward . /etc/resolv.conf",

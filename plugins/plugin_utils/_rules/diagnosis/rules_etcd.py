@@ -41,7 +41,7 @@ REMOVED = ("permanently removed from the cluster", "data-dir used by this member
 def members(seen: Evidence) -> dict[str, bool]:
     """Whether each voting member responds, by name. A running member lists all of them, even without a quorum."""
     lists = (node.etcd.get("members") for node in seen.control_planes)
-    listed = next((one for one in lists if one), ())
+    listed = next((answer for answer in lists if answer), ())
     found = {member["name"] or member["id"]: member["works"] for member in listed if not member["is_learner"]}
     if not found:
         hosts = [node for node in seen.nodes if not node.member] or [n for n in seen.nodes if n.control_plane]
@@ -137,7 +137,7 @@ def other_cluster(seen: Evidence) -> Iterator[Cause]:
         own = node.etcd.get("members") if node.has_manifest(ETCD) else None
         differs = bool(own) and _ids(own or ()) != _ids(listed)
         if differs or (not own and not member["works"] and node.host in logged and not is_damaged(node)):
-            others = ", ".join(one["name"] for one in listed if one is not member and one["works"])
+            others = ", ".join(other["name"] for other in listed if other is not member and other["works"])
             lines = (logged.get(node.host) or next(iter(logged.values()), ""), f"these members have a quorum: {others}")
             risk = "what only this member has stored is not in the cluster afterwards"
             what = "etcd runs with the data of another cluster, so the other members reject it"
@@ -153,10 +153,10 @@ def split_brain(seen: Evidence) -> Iterator[Cause]:
     voters = [sum(not member["is_learner"] for member in found) for __, found in lists]
     names = {node.name: {member["name"] for member in found} for node, found in lists}
     own = [name for name in names if name in names[name]]
-    strangers = any(one not in names[other] and other not in names[one] for one in own for other in own)
+    strangers = any(host not in names[other] and other not in names[host] for host in own for other in own)
     if strangers or (voters and min(voters) < quorum(max(voters))):
         lines = tuple(
-            node.quote(ETCD, "its members are " + ", ".join(one["name"] or one["id"] for one in found))
+            node.quote(ETCD, "its members are " + ", ".join(member["name"] or member["id"] for member in found))
             for node, found in lists
         )
         fix = Fix("do not delete any data; follow docs/disaster_recovery.md#split-brain", MEMBER_LOG)
@@ -219,14 +219,14 @@ def space(seen: Evidence) -> Iterator[Cause]:
         return
     measured = [usage.Usage.from_dict(found) for node in full if (found := node.etcd.get("usage"))]
     # After an interrupted change, members have different quotas.
-    tightest = min(measured, key=lambda one: one.quota, default=None)
+    tightest = min(measured, key=lambda member: member.quota, default=None)
     node, what = full[0], "etcd has exceeded its storage quota and rejects all writes"
     logged = node.search(ETCD, SPACE_SIGN) or node.search(API_SERVER, SPACE_SIGN)
     lines = (node.quote(ETCD, f"alarm {FULL}"), node.quote(ETCD, usage.describe(tightest)) if tightest else "", logged)
     fix = Fix("remove old revisions and unused pages, and clear the alarm", playbook("maintain_etcd"))
     if tightest and usage.cause(tightest) == usage.LIVE:
         # No member's quota is lowered.
-        fix = _higher_quota(seen, max(usage.suggested_quota(tightest), *(one.quota for one in measured)))
+        fix = _higher_quota(seen, max(usage.suggested_quota(tightest), *(member.quota for member in measured)))
     yield Cause("api.etcd_space", (CLUSTER,), what, lines, _with_lost_member(seen, node, fix))
 
 

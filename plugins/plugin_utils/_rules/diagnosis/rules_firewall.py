@@ -64,8 +64,10 @@ def _is_diverted(seen: Evidence, flow: Flow) -> bool:
 
 def _hits(seen: Evidence, node: Node, wanted: Sequence[Flow]) -> Iterator[Hit]:
     tables = [
-        (nftables.parse if one["tool"] == NFT else iptables.parse)(one["tool"], one["table"], one["lines"])
-        for one in (node.network["rulesets"] if wanted else ())
+        (nftables.parse if ruleset["tool"] == NFT else iptables.parse)(
+            ruleset["tool"], ruleset["table"], ruleset["lines"]
+        )
+        for ruleset in (node.network["rulesets"] if wanted else ())
     ]
     for flow in wanted:
         # Tunnels and VRRP have no replies.
@@ -130,7 +132,9 @@ def _fix(seen: Evidence, node: Node, hits: Sequence[Hit]) -> Fix:
     if any(_skips_policies(block) for __, block in hits):
         text = "move the rule behind the CNI plugin's chains, or narrow it. An exception would bypass NetworkPolicies"
         return Fix(text, FIREWALL)
-    exceptions = [changes.exception(block, one) for flow, block in hits for one in _openings(seen, node, flow, block)]
+    exceptions = [
+        changes.exception(block, opening) for flow, block in hits for opening in _openings(seen, node, flow, block)
+    ]
     if None in exceptions:
         text = "create_cluster restores the cluster's rules in firewalld. If a policy of yours has this rule, change it"
         return Fix(text, playbook("create_cluster"))
@@ -181,10 +185,10 @@ def _openings(seen: Evidence, node: Node, flow: Flow, block: Block) -> list[Open
     return [replace(opening, saddr=source, daddr=target) for source in sources for target in targets]
 
 
-def _node_addresses(seen: Evidence, one: str) -> frozenset[str]:
+def _node_addresses(seen: Evidence, given: str) -> frozenset[str]:
     """This one, and those of all nodes in its family."""
     known = (flows.address(node) for node in seen.reachable if node.member)
-    return frozenset((one, *(address for address in known if address and (":" in address) == (":" in one))))
+    return frozenset((given, *(address for address in known if address and (":" in address) == (":" in given))))
 
 
 @lru_cache(maxsize=4)

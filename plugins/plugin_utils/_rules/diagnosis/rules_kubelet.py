@@ -105,11 +105,14 @@ def deleted_node(seen: Evidence) -> Iterator[Cause]:
 def pending_requests(seen: Evidence) -> Iterator[Cause]:
     """A running controller manager does not approve or sign the kubelets' certificate signing requests."""
     requests = seen.cluster.get("requests") or ()
-    pending = [one for one in requests if one["age"] > PENDING_SECONDS and one["state"] != "denied"]
+    pending = [request for request in requests if request["age"] > PENDING_SECONDS and request["state"] != "denied"]
     managers = [node for node in seen.control_planes if not node.exited(CONTROLLER_MANAGER)]
     if not pending or not managers or not any(pod["ready"] for pod in seen.pods(CONTROLLER_MANAGER)):
         return
-    lines = [f"CSR {one['name']} from {one['user']}: {one['state']} for {one['age']} s" for one in pending[:2]]
+    lines = [
+        f"CSR {request['name']} from {request['user']}: {request['state']} for {request['age']} s"
+        for request in pending[:2]
+    ]
     lines += [node.search(CONTROLLER_MANAGER, "certificate", "signing", "csr") for node in managers]
     if pending[0]["state"] == "pending":
         what = "certificate signing requests (CSRs) of kubelets are not being approved"

@@ -21,9 +21,9 @@ def causes(seen: Evidence) -> Iterator[Cause]:
     """Pods that are still running hide many of these until they restart."""
     faults = (seen.cluster.get("job") or {}).get("objects") or ()
     unwanted = set(ADDONS) - set(seen.variables.get("kubeops_addons", ADDONS))
-    yield from (_broken(one) for one in faults if one["area"] not in unwanted)
+    yield from (_broken(fault) for fault in faults if fault["area"] not in unwanted)
     for addon in seen.variables.get("kubeops_addons", ()):
-        if not any(one["area"] == addon for one in faults):
+        if not any(fault["area"] == addon for fault in faults):
             yield from _removed(seen, addon)
 
 

@@ -46,11 +46,11 @@ LAYERS = {
 
 def failures(seen: Evidence) -> Iterator[Cause]:
     """One finding for each broken layer and group of hosts."""
-    for one in located.breaks(seen) if seen.pod_test.nodes or seen.pod_test.failed else ():
-        rule, (what, fix) = "unhealthy.network", LAYERS[one.layer]
-        if one.layer == located.START:
-            rule, fix = "unhealthy.pod", known_errors.fix_for(" ".join(one.evidence), known_errors.SANDBOX, fix)
-        yield Cause(rule, one.hosts, what, one.evidence, fix, POSSIBLE, f"test.{one.layer}")
+    for broken in located.breaks(seen) if seen.pod_test.nodes or seen.pod_test.failed else ():
+        rule, (what, fix) = "unhealthy.network", LAYERS[broken.layer]
+        if broken.layer == located.START:
+            rule, fix = "unhealthy.pod", known_errors.fix_for(" ".join(broken.evidence), known_errors.SANDBOX, fix)
+        yield Cause(rule, broken.hosts, what, broken.evidence, fix, POSSIBLE, f"test.{broken.layer}")
 
 
 def not_tested(seen: Evidence) -> Iterator[Cause]:

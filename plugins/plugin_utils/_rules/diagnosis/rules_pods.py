@@ -281,10 +281,12 @@ def unreachable(seen: Evidence) -> Iterator[Cause]:
 def endpoints(seen: Evidence) -> Iterator[Cause]:
     """Services without ready endpoints. Those of webhooks and aggregated APIs have findings that say more."""
     extensions = (*(seen.cluster.get("webhooks") or ()), *(seen.cluster.get("aggregated_apis") or ()))
-    named = {one["service"] for one in extensions}
+    named = {extension["service"] for extension in extensions}
     if not any(pod.get("ready") for pod in seen.pods("kube-dns")):
         named.add("kube-system/kube-dns")
-    for service in (one for one in seen.cluster.get("idle_services") or () if one["name"] not in named):
+    for service in (
+        candidate for candidate in seen.cluster.get("idle_services") or () if candidate["name"] not in named
+    ):
         name, namespace = service["name"], service["name"].partition("/")[0]
         why, lines = "its pods are not ready", service["pods"]
         fix = Fix("read the events of these pods", query(f"-n {namespace} describe pods -l {service['selector']}"))
@@ -303,17 +305,17 @@ def endpoints(seen: Evidence) -> Iterator[Cause]:
 
 def lacking(seen: Evidence) -> Iterator[Cause]:
     """A workload has lacked pods for minutes. Nothing shows whether its settings or the cluster's limits are wrong."""
-    for one in seen.cluster.get("lacking") or ():
-        namespace, (kind, name) = one["namespace"], one["workload"].split()
-        source = "scheduler" if one["pod"] else "controller"
-        shown = [f"-n {namespace} describe {'pod' if one['pod'] else kind.lower()} {one['pod'] or name}"]
+    for row in seen.cluster.get("lacking") or ():
+        namespace, (kind, name) = row["namespace"], row["workload"].split()
+        source = "scheduler" if row["pod"] else "controller"
+        shown = [f"-n {namespace} describe {'pod' if row['pod'] else kind.lower()} {row['pod'] or name}"]
         text = f"fix what the {source} reports"
-        if one["defaults"]:
+        if row["defaults"]:
             text = (
                 f"a LimitRange in {namespace} has set the pods' resources. If they do not fit, correct it, and delete "
             )
             text += "the pending pods. Otherwise fix what the scheduler reports"
             shown.append(f"-n {namespace} describe limitranges")
-        what = f"a workload has lacked pods for minutes: the {kind} {namespace}/{name} lacks {one['pods']}"
-        lines = (f"{source}: {one['reason']}", one["defaults"])
+        what = f"a workload has lacked pods for minutes: the {kind} {namespace}/{name} lacks {row['pods']}"
+        lines = (f"{source}: {row['reason']}", row["defaults"])
         yield Cause("pods.lacking", (CLUSTER,), what, lines, Fix(text, query(*shown)), LIKELY)

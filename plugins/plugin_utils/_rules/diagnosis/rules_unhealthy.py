@@ -48,7 +48,9 @@ def _finding(subject: str, host: str, what: str, fix: Fix, *evidence: str) -> Ca
 def _etcd(seen: Evidence) -> Iterator[Cause]:
     states = [(node, node.etcd) for node in seen.control_planes]
     down = {node.name for node, state in states if state.get("error")}
-    answers = {(one["name"] or one["id"], one["works"]) for __, state in states for one in state.get("members") or ()}
+    answers = {
+        (entry["name"] or entry["id"], entry["works"]) for __, state in states for entry in state.get("members") or ()
+    }
     # A member that has answered one host was only slow for the other. rules_start reports blocked ports.
     down.update(name for name, __ in answers if (name, True) not in answers)
     for node, state in states:

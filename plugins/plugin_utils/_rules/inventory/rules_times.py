@@ -30,10 +30,10 @@ _TIME = re.compile(r"[-+]?\d[\d_]*(:[0-5]?\d)+(\.[\d_]*)?")
 
 def check(inventory: Inventory, names: Collection[str], texts: Iterable[str]) -> Iterator[Finding]:
     """texts: the files that define the variables. They are read only if a value could have been a time."""
-    given = [(name, *one) for name in names if name in BY_NAME for one in each_value(inventory, name)]
+    given = [(name, *setting) for name in names if name in BY_NAME for setting in each_value(inventory, name)]
     values = [(name, hosts, *leaf) for name, hosts, value in given for leaf in _leaves(value, name)]
     numbers = any(_may_be_time(value) for *__, value in values)
-    typed = {(key, yaml.safe_load(text)): text for one in texts for key, text in _times(one)} if numbers else {}
+    typed = {(key, yaml.safe_load(text)): text for source in texts for key, text in _times(source)} if numbers else {}
     for name, hosts, key, value in values:
         if isinstance(value, datetime):
             message, fix = "YAML changes the form of a timestamp", f"put the value of {key} in quotes"

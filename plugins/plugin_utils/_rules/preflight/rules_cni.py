@@ -94,8 +94,14 @@ def service_subnets(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     if observed.live_service_subnets is None or observed.migrating:
         return
     live, wanted = observed.live_service_subnets, [*map(str, observed.inventory.networks(EXTRA_SERVICE_SUBNETS))]
-    missing = [one for one in wanted if one not in live] if observed.in_service or observed.live_networks else []
-    surplus = [one for one in live if one not in wanted] if observed.inventory.is_given(EXTRA_SERVICE_SUBNETS) else []
+    missing = (
+        [subnet for subnet in wanted if subnet not in live] if observed.in_service or observed.live_networks else []
+    )
+    surplus = (
+        [subnet for subnet in live if subnet not in wanted]
+        if observed.inventory.is_given(EXTRA_SERVICE_SUBNETS)
+        else []
+    )
     parts = [f"{verb} {', '.join(subnets)}" for verb, subnets in (("lacks", missing), ("also has", surplus)) if subnets]
     if parts:
         message = f"the running cluster {', and '.join(parts)}"

@@ -27,10 +27,12 @@ OPERATOR_NAMESPACE = "calico-system"
 
 def gate(networks: Sequence[Network], origin: Minor, target: Minor) -> Verdict:
     """Only warnings: both projects say that versions that they do not test may work. flannel has no upper limit."""
-    listed = [one for one in networks if one["name"] in TESTED]
-    reasons = [compatibility.unknown(one["name"], one["version"]) for one in listed]
-    findings = [one for network, why in zip(listed, reasons) if not why for one in _findings(network, origin, target)]
-    if any(one["name"] == "Weave Net" for one in networks):
+    listed = [network for network in networks if network["name"] in TESTED]
+    reasons = [compatibility.unknown(network["name"], network["version"]) for network in listed]
+    findings = [
+        finding for network, why in zip(listed, reasons) if not why for finding in _findings(network, origin, target)
+    ]
+    if any(network["name"] == "Weave Net" for network in networks):
         message = "Weave Net was archived in 2024; it gets no fixes, and is not tested with newer Kubernetes versions"
         findings.append(Finding(RULE, WARNING, message, "plan a move to another pod network", ("cluster",)))
     unknown = "; ".join(filter(None, reasons)) if networks else "no Calico, Cilium or flannel was found"
@@ -92,6 +94,10 @@ def _cilium(move: Move, namespace: str) -> str:
         [
             f"upgrade Cilium to {move.to} right before this step, one minor version at a time, and read each one's "
             "upgrade notes. With kubeops_cni: cilium, set version in kubeops_cilium and run create_cluster; otherwise:",
-            *(f"{helm} --version {one}" for one in compatibility.PATCHES["Cilium"] if first < numbers(one)[:2] <= last),
+            *(
+                f"{helm} --version {release}"
+                for release in compatibility.PATCHES["Cilium"]
+                if first < numbers(release)[:2] <= last
+            ),
         ]
     )

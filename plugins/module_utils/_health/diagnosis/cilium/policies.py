@@ -216,7 +216,7 @@ def _translated(item: Item) -> Rule:
 def _stopping(rules: Sequence[Rule], direction: str, allowed: Matcher, denied: Matcher | None = None) -> list[Policy]:
     """Deny rules outrank all others. Without one, any rule may allow what default deny stops."""
     denying = [
-        rule for rule in rules if any((denied or allowed)(rule, one) for one in rule.entries(f"{direction}Deny"))
+        rule for rule in rules if any((denied or allowed)(rule, entry) for entry in rule.entries(f"{direction}Deny"))
     ]
     if not denying and any(allowed(rule, entry) for rule in rules for entry in rule.entries(direction)):
         return []

@@ -51,7 +51,7 @@ def collect(runner: Runner) -> Network:
     netfilter = list(_netfilter(runner))
     links = parse_links(runner.run(["ip", "-json", "-details", "address"], timeout=rulesets.TIMEOUT).stdout)
     tunnels = [name for name, link in links.items() if link["kind"] == "vxlan"]
-    qdiscs = [one for one in rulesets.output(runner, "tc", "qdisc").splitlines() if not USUAL_QDISCS.match(one)]
+    qdiscs = [line for line in rulesets.output(runner, "tc", "qdisc").splitlines() if not USUAL_QDISCS.match(line)]
     subnet = re.search(r"^FLANNEL_SUBNET=(\S+)", settings.text(FLANNEL_SUBNET), re.MULTILINE)
 
     def table(*argv: str, without: str = "^$") -> str | None:
@@ -72,8 +72,10 @@ def collect(runner: Runner) -> Network:
         qdiscs=[line.strip() for line in qdiscs][:MAX_RULES],
         dropping_filters=list(_dropping_filters(runner, qdiscs)),
         # A part of a table would be misleading.
-        netfilter=[one for one in netfilter if len(one["lines"]) <= MAX_RULES],
-        large_tables=[f"{one['tool']} {one['table']}" for one in netfilter if len(one["lines"]) > MAX_RULES],
+        netfilter=[ruleset for ruleset in netfilter if len(ruleset["lines"]) <= MAX_RULES],
+        large_tables=[
+            f"{ruleset['tool']} {ruleset['table']}" for ruleset in netfilter if len(ruleset["lines"]) > MAX_RULES
+        ],
         flannel_subnet=subnet[1] if subnet else "",
         mtu_settings=settings.find(NETWORK_FILES, r"^\s*(MTUBytes|MTU|mtu)[ =:\"]+(\d+)"),
     )
@@ -81,13 +83,19 @@ def collect(runner: Runner) -> Network:
 
 def parse_links(shown: str) -> dict[str, Link]:
     """From the output of ip -json -details address (pure). kube-ipvs0 has the addresses of all Services."""
-    return {one["ifname"]: _link(one) for one in json.loads(shown) if one.get("ifname", "kube-ipvs0") != "kube-ipvs0"}
+    return {
+        link["ifname"]: _link(link) for link in json.loads(shown) if link.get("ifname", "kube-ipvs0") != "kube-ipvs0"
+    }
 
 
 def _link(shown: Mapping[str, Any]) -> Link:
     info = shown.get("linkinfo") or {}
     kind, data = info.get("info_kind", ""), info.get("info_data") or {}
-    addresses = (one for one in shown.get("addr_info", ()) if "local" in one and not one["local"].startswith("fe80:"))
+    addresses = (
+        address
+        for address in shown.get("addr_info", ())
+        if "local" in address and not address["local"].startswith("fe80:")
+    )
     return Link(
         kind=kind,
         mac=shown.get("address", ""),
@@ -95,7 +103,7 @@ def _link(shown: Mapping[str, Any]) -> Link:
         flags=[flag for flag in shown["flags"] if flag in ("UP", "NOARP")],
         master=shown.get("master", ""),
         isolated=bool((info.get("info_slave_data") or {}).get("isolated")),
-        addresses=[f"{one['local']}/{one['prefixlen']}" for one in addresses],
+        addresses=[f"{address['local']}/{address['prefixlen']}" for address in addresses],
         tunnel=f"VNI {data.get('id')}, port {data.get('port')}" if kind == "vxlan" else "",
     )
 
@@ -117,7 +125,7 @@ def parse_port(cached: str) -> tuple[str, Port]:
         pod=f"{arguments.get('K8S_POD_NAMESPACE')}/{arguments.get('K8S_POD_NAME')}",
         bridge=bridge["name"],
         mac=inner["mac"],
-        addresses=[one["address"].partition("/")[0] for one in found["result"]["ips"]],
+        addresses=[ip["address"].partition("/")[0] for ip in found["result"]["ips"]],
     )
 
 
@@ -131,7 +139,7 @@ def _netfilter(runner: Runner) -> Iterator[Ruleset]:
 def _dropping_filters(runner: Runner, qdiscs: list[str]) -> Iterator[str]:
     """Each as the words that name it for tc filter."""
     hooked = re.findall(r"qdisc (ingress|clsact) \S+ dev (\S+)", "\n".join(qdiscs))
-    for kind, link in [one for one in hooked if not one[1].startswith(POD_LINKS)][:8]:
+    for kind, link in [hook for hook in hooked if not hook[1].startswith(POD_LINKS)][:8]:
         for side in ("ingress", "egress") if kind == "clsact" else ("ingress",):
             shown = rulesets.output(runner, "tc", "filter", "show", "dev", link, side)
             for priority in dict.fromkeys(re.findall(r"pref (\d+)(?:(?!\nfilter ).)*action drop", shown, re.DOTALL)):
@@ -143,8 +151,8 @@ def sysctls() -> Sysctls:
     root = Path("/proc/sys")
     links = [path for path in root.glob("net/ipv4/conf/*") if not path.name.startswith(POD_LINKS)][:20]
     wanted = [
-        *(path for one in SYSCTLS for path in root.glob(one)),
-        *(link / one for link in links for one in PER_LINK),
+        *(path for pattern in SYSCTLS for path in root.glob(pattern)),
+        *(link / setting for link in links for setting in PER_LINK),
     ]
     usable = (path for path in wanted if not NOT_SETTINGS.search(path.name) and path.is_file())
     return Sysctls(

@@ -78,7 +78,7 @@ def _freezers(membership: str) -> Iterator[str]:
         own = (root.joinpath(*parts[start:]) for root in roots for start in range(len(parts)))
         if directory := next(filter(Path.is_dir, own), None):
             groups = (directory, *directory.parents)
-            yield from (str(one / changed) for one in groups if settings.text(one / asked).strip() == "1")
+            yield from (str(cgroup / changed) for cgroup in groups if settings.text(cgroup / asked).strip() == "1")
 
 
 def _process(path: Path, name: str, state: str, freezer: str) -> Process:

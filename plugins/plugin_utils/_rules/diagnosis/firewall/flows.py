@@ -110,7 +110,7 @@ def _own_ports(node: Node) -> Iterator[Flow]:
 
 
 def _kubelets(seen: Evidence, found: Sequence[Cause]) -> Iterator[Flow]:
-    symptoms = {(one.kind, host): next(iter(one.evidence), one.what) for one in found for host in one.hosts}
+    symptoms = {(cause.kind, host): next(iter(cause.evidence), cause.what) for cause in found for host in cause.hosts}
     for node in (node for node in seen.reachable if node.member):
         for source in seen.control_planes:
             packet = Packet("tcp", address(source), address(node), KUBELET_PORT)
@@ -131,7 +131,7 @@ def _vrrp(nodes: Sequence[Node]) -> Iterator[Flow]:
 def _pod_paths(seen: Evidence, node: Node) -> Iterator[Flow]:
     targets = seen.cluster.get("targets") or {}
     pod = (targets.get("sources") or {}).get(node.name, {}).get("address", "") or _some_pod(seen, node)
-    servers = {f"{one['name']} on {one['node']}": one for one in targets.get("dns_pods") or ()}
+    servers = {f"{dns_pod['name']} on {dns_pod['node']}": dns_pod for dns_pod in targets.get("dns_pods") or ()}
     for path in seen.paths.get(node.host, ()):
         source = address(node) if path["source"] == "node" else pod
         symptom = quote_path(node.host, path) if is_unanswered(path) else ""
@@ -170,9 +170,9 @@ def _tunnels(seen: Evidence, node: Node) -> list[tuple[str, int]]:
     return found
 
 
-def _tunnelled(seen: Evidence, one: Node, other: Node, symptom: str) -> Iterator[Flow]:
-    for protocol, port in _tunnels(seen, one):
-        for source, target in ((one, other), (other, one)):
+def _tunnelled(seen: Evidence, node: Node, other: Node, symptom: str) -> Iterator[Flow]:
+    for protocol, port in _tunnels(seen, node):
+        for source, target in ((node, other), (other, node)):
             yield Flow(source, target, Packet(protocol, address(source), address(target), port), symptom, for_pods=True)
 
 

@@ -55,7 +55,7 @@ def _registers(scene: Scene, hosts: list[str], address: str) -> bool:
 
 
 def _held(node: Node) -> set[str]:
-    return {bare(one) for link in links(node).values() for one in link["addresses"]}
+    return {bare(address) for link in links(node).values() for address in link["addresses"]}
 
 
 def _sharing(scene: Scene, node: Node) -> list[str]:
@@ -72,10 +72,10 @@ def _is_needed(scene: Scene, node: Node, link: str, address: str) -> bool:
     """An address is spare only on lo, or beside the node's own, and if no route or login depends on it."""
     if bare(address) in (node.address, *scene.addresses(node)) or link not in ("lo", scene.uplink(node)):
         return True
-    others = [one for one in links(node)[link]["addresses"] if one != address]
+    others = [other for other in links(node)[link]["addresses"] if other != address]
     used = [route for route in routes(node) if route.get("proto") != "kernel" and route.get("dev") == link]
     gateways = [route.get("via") for route in used if route.get("via") and within(route.get("via"), address)]
-    only_way = any(not any(within(gateway, one) for one in others) for gateway in gateways)
+    only_way = any(not any(within(gateway, other) for other in others) for gateway in gateways)
     return only_way or any(route.get("src") == bare(address) for route in used)
 
 
@@ -99,7 +99,7 @@ def misplaced(scene: Scene) -> Iterator[Cause]:
 
 def _removal(node: Node, link: str, address: str) -> list[Step]:
     """The later addresses of a subnet are deleted with its first: promote_secondaries in the kernel's ip-sysctl.rst."""
-    first, *later = (one for one in links(node)[link]["addresses"] if subnet(one) == subnet(address))
+    first, *later = (other for other in links(node)[link]["addresses"] if subnet(other) == subnet(address))
     promote = f"net/ipv4/conf/{link}/promote_secondaries"
     keep = steps.sysctl(promote, old=values(node).get(promote, "0"), new="1")
     needed = first == address and later and ":" not in address
@@ -120,7 +120,9 @@ def _taken(scene: Scene, node: Node, link: str, address: str) -> tuple[str, str]
         return "", ""
     if owner and scene.uplink(owner) and not _sharing(scene, owner):
         return f"the host also has the address {address} of {owner.host}", owner.host
-    announces = node.container("kube-vip") or any(rules_vip.runs(node.facts, one) for one in ("keepalived", "haproxy"))
+    announces = node.container("kube-vip") or any(
+        rules_vip.runs(node.facts, program) for program in ("keepalived", "haproxy")
+    )
     # A load balancer with direct server return needs the address on each of its backends.
     backend = node.control_plane and (link == "lo" or scene.seen.load_balancer != "haproxy")
     if address == scene.endpoint and not (announces or backend):
@@ -148,10 +150,10 @@ def overlapping(scene: Scene) -> Iterator[Cause]:
 def missing(scene: Scene) -> Iterator[Cause]:
     """The other nodes and the API server use a Node's first address of a family. A cloud also lists those of pods."""
     for node in (node for node, __ in scene.networks if scene.fails_anywhere(*TRAFFIC)):
-        held = {bare(one): (name, one) for name, link in links(node).items() for one in link["addresses"]}
-        firsts = {":" in one: one for one in reversed(scene.addresses(node))}
-        for address in (one for one in firsts.values() if one not in held):
-            near = [(name, one) for name, one in held.values() if within(address, one)]
+        held = {bare(cidr): (name, cidr) for name, link in links(node).items() for cidr in link["addresses"]}
+        firsts = {":" in cidr: cidr for cidr in reversed(scene.addresses(node))}
+        for address in (cidr for cidr in firsts.values() if cidr not in held):
+            near = [(name, other) for name, other in held.values() if within(address, other)]
             text = "if the host has a new address on purpose, run change_address"
             fix = Fix(f"restore the address. Or, {text}", FIREWALL)
             if near:
@@ -169,11 +171,11 @@ def prefix(scene: Scene) -> Iterator[Cause]:
 
     def own(node: Node) -> str:
         found = links(node)[scene.uplink(node)]["addresses"] if scene.uplink(node) else ()
-        return next((one for one in found if bare(one) in scene.addresses(node)[:1]), "")
+        return next((address for address in found if bare(address) in scene.addresses(node)[:1]), "")
 
     for node, __, usual in scene.odd(lambda node: str(subnet(own(node))) if own(node) else None, *TRAFFIC):
         peers = [address for other in scene.cut_from(node) for address in scene.addresses(other)]
-        if within(own(node), usual) and any(within(one, usual) and not within(one, own(node)) for one in peers):
+        if within(own(node), usual) and any(within(peer, usual) and not within(peer, own(node)) for peer in peers):
             right, name = f"{bare(own(node))}/{subnet(usual).prefixlen}", scene.uplink(node)
             fix = steps.network_fix(f"add it as {right}. {steps.AT_BOOT}", [steps.address(right, name)])
             what = f"the address {own(node)} has a wrong netmask"
@@ -188,11 +190,11 @@ def gateway(scene: Scene) -> Iterator[Cause]:
         if not (cidrs and name in network["links"] and (network["ports"] or scene.fails(node, START))):
             continue
         own, wanted = network["links"][name]["addresses"], list(map(gateway_of, cidrs))
-        wanted = [one for one in wanted if ":" not in one or any(":" in other for other in own)]
-        change = [steps.address(one, name).inverse for one in own if one not in wanted]
+        wanted = [address for address in wanted if ":" not in address or any(":" in other for other in own)]
+        change = [steps.address(address, name).inverse for address in own if address not in wanted]
         if {*wanted} <= {*own} and not scene.fails(node, START):
             continue
-        change += [steps.address(one, name) for one in wanted if one not in own]
+        change += [steps.address(address, name) for address in wanted if address not in own]
         if change:
             what = f"the bridge {name} has {', '.join(own) or 'no address'} instead of {', '.join(wanted)}"
             risk = "pods with an address outside the node's pod CIDR must be restarted afterwards"

@@ -115,13 +115,15 @@ def mtu(scene: Scene) -> Iterator[Cause]:
         first = next((name for name in (*scene.roles(node).values(), *wrong) if name in wrong), "")
         change = [steps.link(name, "mtu", old=own[name], new=right) for name, right in wrong.items()]
         saved = [
-            one for one in network["mtu_settings"] if first == scene.uplink(node) and one["value"] == str(own[first])
+            setting
+            for setting in network["mtu_settings"]
+            if first == scene.uplink(node) and setting["value"] == str(own[first])
         ]
         # Several of them are for several interfaces.
         if len(saved) == 1:
             change.append(steps.edit(saved[0]["path"], f"/{saved[0]['name']}/s/{own[first]}/{wrong[first]}/"))
         lines = [node.quote(name, f"MTU {own[name]}; the other nodes have {right}") for name, right in wrong.items()]
-        lines += [node.quote(one["path"], f"{one['name']} {one['value']}") for one in saved]
+        lines += [node.quote(setting["path"], f"{setting['name']} {setting['value']}") for setting in saved]
         risk = "if this node's network cannot carry that size, set the pod network's MTU to fit instead"
         fix = steps.network_fix(f"set the MTU of the other nodes. {steps.AT_BOOT}", change, risk)
         what = f"the MTU of {first} is {own[first]} instead of {wrong[first]}, so large packets are lost"

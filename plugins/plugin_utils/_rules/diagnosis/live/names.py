@@ -47,7 +47,11 @@ def hosts_file(scene: Scene) -> Iterator[Cause]:
 
         def first(node: Node, name: str = name) -> str | None:
             found = node.live["names"]["hosts"] if "names" in node.live else None
-            return None if found is None else next(iter(sorted(found.get(name, ()), key=lambda one: ":" in one)), "")
+            return (
+                None
+                if found is None
+                else next(iter(sorted(found.get(name, ()), key=lambda address: ":" in address)), "")
+            )
 
         for node, own, usual in scene.odd(first, API, START):
             if not re.fullmatch(r"[\da-fA-F.:]*", usual):
@@ -75,7 +79,7 @@ def resolver(scene: Scene) -> Iterator[Cause]:
         unready = [pod for pod in scene.seen.pods_on(node, "kube-dns") if not pod["ready"]]
         if not (usual and path.startswith("/etc/") and (unready or scene.fails(node, DNS))):
             continue
-        step = steps.edit(path, added=[f"nameserver {one}" for one in usual])
+        step = steps.edit(path, added=[f"nameserver {server}" for server in usual])
         then = kubectl(*(f"-n {pod['namespace']} delete pod {pod['name']}" for pod in unready)) if unready else None
         text = "use the nameservers of the other nodes. If a network manager writes the file, correct its settings"
         fix = steps.network_fix(text, [step], then=then)

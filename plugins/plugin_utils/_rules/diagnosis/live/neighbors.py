@@ -56,7 +56,10 @@ def flannel(scene: Scene) -> Iterator[Cause]:
     settings = scene.usual(lambda node: links(node)[tunnel(node)]["tunnel"] if tunnel(node) else None)
     faults = {node.host: _device_fault(scene, node, settings) for node in nodes}
     up = [node for node in nodes if tunnel(node) and "UP" in links(node)[tunnel(node)]["flags"]]
-    wrong = {node.host: dict(_wrong_entries(scene, node, [one for one in up if not faults[one.host]])) for node in up}
+    wrong = {
+        node.host: dict(_wrong_entries(scene, node, [candidate for candidate in up if not faults[candidate.host]]))
+        for node in up
+    }
     for node in up if len(up) > 2 else ():
         # If no other node has its device right, the device or its announcement has changed.
         views = [found[node.host][0] for found in wrong.values() if node.host in found]
@@ -84,7 +87,7 @@ def flannel(scene: Scene) -> Iterator[Cause]:
 def _twins(scene: Scene, nodes: list[Node], faults: Mapping[str, str]) -> Iterator[Cause]:
     """Cloned machines can derive the same MAC address: MACAddressPolicy in systemd.link(5)."""
     first: dict[str, Node] = {}
-    for node in sorted(nodes, key=lambda one: (bool(faults[one.host]), scene.fails(one, *TRAFFIC))):
+    for node in sorted(nodes, key=lambda candidate: (bool(faults[candidate.host]), scene.fails(candidate, *TRAFFIC))):
         mac = links(node)[tunnel(node)]["mac"]
         if (other := first.setdefault(mac, node)) is not node:
             unique = f"02:{sha256(node.name.encode()).digest()[:5].hex(':')}"
@@ -96,7 +99,7 @@ def _twins(scene: Scene, nodes: list[Node], faults: Mapping[str, str]) -> Iterat
 
 
 def _device_fault(scene: Scene, node: Node, usual: str | None) -> str:
-    link, cidrs = links(node).get(tunnel(node)), [one for one in scene.pod_cidrs(node) if ":" not in one]
+    link, cidrs = links(node).get(tunnel(node)), [cidr for cidr in scene.pod_cidrs(node) if ":" not in cidr]
     written = node.live["network"]["flannel_subnet"]
     if cidrs and written != gateway_of(cidrs[0]):
         return f"has a missing or wrong /run/flannel/subnet.env: FLANNEL_SUBNET={written}, pod CIDR {cidrs[0]}"
@@ -120,7 +123,7 @@ def _wrong_entries(scene: Scene, node: Node, peers: list[Node]) -> Iterator[tupl
     for peer in (peer for peer in peers if peer is not node and direct.isdisjoint(scene.pod_cidrs(peer))):
         link = links(peer)[tunnel(peer)]
         address, mac, host = bare(link["addresses"][0]), link["mac"], scene.addresses(peer)[0]
-        own = (bare(one) for other in links(peer).values() for one in other["addresses"])
+        own = (bare(cidr) for other in links(peer).values() for cidr in other["addresses"])
         if macs.get(address) != mac or (hosts.get(mac) != host and hosts.get(mac, "") not in own):
             place = f"{mac} dev {shlex.quote(device)}"
             shows = f"bridge fdb show dev {shlex.quote(device)} | grep ^{mac}"

@@ -45,7 +45,9 @@ FRAMES = ("bridge", "netdev", "arp")
 
 def _nat(node: Node) -> list[str]:
     tables = node.live["network"]["netfilter"] if "network" in node.live else []
-    return [line for one in tables if one["table"] == "nat" and "ip6" not in one["tool"] for line in one["lines"]]
+    return [
+        line for table in tables if table["table"] == "nat" and "ip6" not in table["tool"] for line in table["lines"]
+    ]
 
 
 def flushed(scene: Scene) -> Iterator[Cause]:
@@ -69,9 +71,10 @@ def masquerade(scene: Scene) -> Iterator[Cause]:
     """The plugin bridge writes a pod's rule only when the pod starts: pkg/ip/ipmasq in containernetworking/plugins."""
     for node, network in scene.networks:
         tool = next(
-            (one["tool"] for one in network["netfilter"] if one["table"] == "nat" and "6" not in one["tool"]), ""
+            (table["tool"] for table in network["netfilter"] if table["table"] == "nat" and "6" not in table["tool"]),
+            "",
         )
-        cidrs = [one for one in scene.pod_cidrs(node) if ":" not in one]
+        cidrs = [cidr for cidr in scene.pod_cidrs(node) if ":" not in cidr]
         if not (tool and cidrs and scene.plugin(node) == BRIDGE):
             continue
         sources = re.findall(r"^-A POSTROUTING -s (\S+) .*-j (?:CNI-|MASQ)", "\n".join(_nat(node)), re.MULTILINE)
@@ -96,8 +99,10 @@ def masquerade(scene: Scene) -> Iterator[Cause]:
 def _foreign(node: Node) -> dict[tuple[str, str, str], tuple[Table, Rule]]:
     """The rules that can drop or change packets, by table, chain and text."""
     found = {}
-    for one in node.live["network"]["netfilter"] if "network" in node.live else ():
-        table = (nftables.parse if one["tool"] == NFT else iptables.parse)(one["tool"], one["table"], one["lines"])
+    for ruleset in node.live["network"]["netfilter"] if "network" in node.live else ():
+        table = (nftables.parse if ruleset["tool"] == NFT else iptables.parse)(
+            ruleset["tool"], ruleset["table"], ruleset["lines"]
+        )
         for rule in (rule for chain in table.chains.values() for rule in chain):
             # In the table nat, ACCEPT and RETURN skip the translation of Services.
             skips = table.name == "nat" and rule.chain in table.hooks and re.search("-j (ACCEPT|RETURN)", rule.text)
@@ -113,10 +118,12 @@ def _may_match(scene: Scene, node: Node, table: Table, rule: Rule) -> bool:
     if rule.verdict == DROP and all(match.field for match in rule.matches) and table.name.split()[0] not in FRAMES:
         return False
     nodes = (node, *scene.cut_from(node))
-    pods = (str(subnet(cidr)[2]) for one in nodes for cidr in scene.pod_cidrs(one))
-    services = (str(subnet(one)[1]) for one in scene.ranges("service_subnet"))
-    addresses = [*(address for one in nodes for address in scene.addresses(one)), *pods, *services]
-    packets = [Packet("", one, one, iif=name, oif=name) for one in addresses for name in scene.roles(node).values()]
+    pods = (str(subnet(cidr)[2]) for peer in nodes for cidr in scene.pod_cidrs(peer))
+    services = (str(subnet(cidr)[1]) for cidr in scene.ranges("service_subnet"))
+    addresses = [*(address for peer in nodes for address in scene.addresses(peer)), *pods, *services]
+    packets = [
+        Packet("", address, address, iif=name, oif=name) for address in addresses for name in scene.roles(node).values()
+    ]
     places = (match for match in rule.matches if match.field in ("saddr", "daddr", "iif", "oif"))
     return all(any(match.holds(packet) is not False for packet in packets) for match in places)
 
@@ -127,9 +134,11 @@ def foreign(scene: Scene) -> Iterator[Cause]:
         rules = [found for found in map(_foreign(node).__getitem__, keys) if _may_match(scene, node, *found)]
         if 0 < len(rules) <= MAX_NAMED and scene.explained_by((node.host,)):
             lines = [
-                node.quote(f"{table.tool}, table {table.name}, chain {one.chain}", one.text) for table, one in rules
+                node.quote(f"{table.tool}, table {table.name}, chain {rule.chain}", rule.text) for table, rule in rules
             ]
             what = "the node has netfilter rules that drop or rewrite packets, and that no healthy node has"
             cause = Cause("pods.firewall", (node.host,), what, tuple(lines), Fix("", None))
-            tools = dict.fromkeys("nft list ruleset" if one.tool == NFT else f"{one.tool}-save -c" for one, __ in rules)
+            tools = dict.fromkeys(
+                "nft list ruleset" if table.tool == NFT else f"{table.tool}-save -c" for table, __ in rules
+            )
             yield steps.unproven(cause, inspect(f"({'; '.join(tools)}) | grep -v KUBE-"))

@@ -48,14 +48,16 @@ def halted(scene: Scene) -> Iterator[Cause]:
     """Such a process still counts as running for systemd and for the kubelet."""
     for node in scene.nodes:
         groups: dict[tuple[str, str], list[Process]] = {}
-        for process in (one for one in node.live.get("processes", ()) if one["state"]):
+        for process in (entry for entry in node.live.get("processes", ()) if entry["state"]):
             groups.setdefault((process["state"], process["freezer"] or process["name"]), []).append(process)
         for (state, __), own in groups.items():
             if state == BLOCKED and not scene.fails(node, *ANY):
                 continue
-            names = list(dict.fromkeys(FULL_NAMES.get(one["name"], one["name"]) for one in own))
+            names = list(dict.fromkeys(FULL_NAMES.get(entry["name"], entry["name"]) for entry in own))
             what, fix = _continued(own)
-            lines = tuple(node.quote(f"process {one['pid']} ({one['name']})", one["freezer"] or state) for one in own)
+            lines = tuple(
+                node.quote(f"process {entry['pid']} ({entry['name']})", entry["freezer"] or state) for entry in own
+            )
             kind = KINDS.get(own[0]["name"], "live.node") if len(names) == 1 else "live.node"
             # A busy disk blocks processes too.
             certainty, kind = (LIKELY, "live.difference") if state == BLOCKED else (CERTAIN, kind)
@@ -63,7 +65,7 @@ def halted(scene: Scene) -> Iterator[Cause]:
 
 
 def _continued(own: list[Process]) -> tuple[str, Fix]:
-    pids, freezer = " ".join(str(one["pid"]) for one in own), PurePosixPath(own[0]["freezer"])
+    pids, freezer = " ".join(str(process["pid"]) for process in own), PurePosixPath(own[0]["freezer"])
     risk = "someone may have paused it on purpose, for example with a debugger or for a snapshot"
     if own[0]["state"] == BLOCKED:
         text = "find the disk or mount that it waits for. If a file system was frozen, run fsfreeze --unfreeze on it"
@@ -96,7 +98,7 @@ def limits(scene: Scene) -> Iterator[Cause]:
                 if reached or tiny or (tight and scene.fails(node, *ANY)):
                     yield _lifted(node, name, unit, limit, harms=reached or scene.fails(node, *ANY))
         yield from _open_files(node)
-        yield from (_pod_processes(node, one) for one in node.live.get("full_cgroups", ()))
+        yield from (_pod_processes(node, cgroup) for cgroup in node.live.get("full_cgroups", ()))
 
 
 def _pod_processes(node: Node, full: FullCgroup) -> Cause:
@@ -120,8 +122,8 @@ def _pod_processes(node: Node, full: FullCgroup) -> Cause:
 
 def _lifted(node: Node, name: str, unit: Unit, limit: str, *, harms: bool) -> Cause:
     setting, lifted, needed = LIMITS[limit]
-    saved = [one for one in unit["settings"] if one["name"] == setting]
-    change = [steps.edit(one["path"], f"/^ *{setting} *=/s/^/#/") for one in saved]
+    saved = [entry for entry in unit["settings"] if entry["name"] == setting]
+    change = [steps.edit(entry["path"], f"/^ *{setting} *=/s/^/#/") for entry in saved]
     fix = Fix(f"unless it is leaking, raise {setting} in its unit. Then restart it", inspect(f"systemctl cat {name}"))
     if not saved and setting != "LimitNOFILE":
         change = [Step(f"systemctl set-property {name} {setting}={lifted}")]
@@ -131,24 +133,24 @@ def _lifted(node: Node, name: str, unit: Unit, limit: str, *, harms: bool) -> Ca
         risk = f"{steps.ON_PURPOSE}. This restarts {name}"
         fix = steps.fix("remove the limit", [*change, Step(f"systemctl restart {name}")], risk)
     lines = [node.quote(f"service {name}", f"{limit}={unit['limits'][limit]}, {unit['tasks']} tasks")]
-    lines += [node.quote(one["path"], f"{setting}={one['value']}") for one in saved]
+    lines += [node.quote(entry["path"], f"{setting}={entry['value']}") for entry in saved]
     what = f"the limit {setting} of {name} is too low"
     return Cause("node.limit", (node.host,), what, tuple(lines), fix, LIKELY, KINDS.get(name, "live.node"))
 
 
 def _open_files(node: Node) -> Iterator[Cause]:
-    for one in node.live.get("processes", ()):
-        unit = node.live.get("units", {}).get(one["name"])
+    for process in node.live.get("processes", ()):
+        unit = node.live.get("units", {}).get(process["name"])
         from_unit = unit and unit["limits"].get("LimitNOFILESoft", FILES) < LIMITS["LimitNOFILESoft"][2]
-        if one["max_files"] and one["files"] >= NEARLY * one["max_files"] and not from_unit:
-            more = max(2 * one["max_files"], FILES)
+        if process["max_files"] and process["files"] >= NEARLY * process["max_files"] and not from_unit:
+            more = max(2 * process["max_files"], FILES)
             step = Step(
-                f"prlimit --pid {one['pid']} --nofile={more}: || prlimit --pid {one['pid']} --nofile={more}",
-                f"prlimit --pid {one['pid']} --nofile={one['max_files']}:",
+                f"prlimit --pid {process['pid']} --nofile={more}: || prlimit --pid {process['pid']} --nofile={more}",
+                f"prlimit --pid {process['pid']} --nofile={process['max_files']}:",
             )
             fix = steps.fix(
                 "raise the limit of the running process. If its unit sets it, also raise LimitNOFILE", [step]
             )
-            line = node.quote(f"process {one['pid']}", f"{one['files']} of {one['max_files']} open files")
-            what = f"{FULL_NAMES.get(one['name'], one['name'])} has reached its limit on open files"
-            yield Cause("node.limit", (node.host,), what, (line,), fix, LIKELY, KINDS.get(one["name"], "live.node"))
+            line = node.quote(f"process {process['pid']}", f"{process['files']} of {process['max_files']} open files")
+            what = f"{FULL_NAMES.get(process['name'], process['name'])} has reached its limit on open files"
+            yield Cause("node.limit", (node.host,), what, (line,), fix, LIKELY, KINDS.get(process["name"], "live.node"))

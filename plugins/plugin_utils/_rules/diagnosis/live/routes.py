@@ -37,7 +37,11 @@ def to_pods(scene: Scene) -> Iterator[Cause]:
         for cidr, name in cidrs.items():
             own = present.get(cidr, [])
             # The kernel's routes come from addresses, which addresses.py reports.
-            wrong = [one for one in own if one.get("proto") != "kernel" and not _leads_to(scene, node, one, name, cidr)]
+            wrong = [
+                candidate
+                for candidate in own
+                if candidate.get("proto") != "kernel" and not _leads_to(scene, node, candidate, name, cidr)
+            ]
             quoted = [node.quote(f"wrong route to the pods of {name}", route) for route in wrong]
             peer = scene.seen.by_name.get(name)
             if wrong and not (peer and (scene.cut(node, peer.host) or (peer is node and scene.fails(node, *ANY)))):
@@ -60,7 +64,7 @@ def to_pods(scene: Scene) -> Iterator[Cause]:
 def _cidr_of(route: Route, cidrs: Mapping[str, str], lengths: set[tuple[bool, int]]) -> str:
     own = subnet(route.to)
     wider = (own.supernet(new_prefix=n) for six, n in lengths if six == (own.version == 6) and n <= own.prefixlen)
-    return next((str(one) for one in wider if str(one) in cidrs), "")
+    return next((str(network) for network in wider if str(network) in cidrs), "")
 
 
 def _leads_to(scene: Scene, node: Node, route: Route, name: str, cidr: str) -> bool:
@@ -76,7 +80,7 @@ def _leads_to(scene: Scene, node: Node, route: Route, name: str, cidr: str) -> b
     peer = scene.seen.by_name.get(name)
     if route.get("via") in scene.seen.node_objects[name]["addresses"] or not (peer and links(peer)):
         return True
-    return any(route.get("via") == bare(one) for link in links(peer).values() for one in link["addresses"])
+    return any(route.get("via") == bare(address) for link in links(peer).values() for address in link["addresses"])
 
 
 def _wanted(scene: Scene, node: Node, name: str, cidr: str) -> tuple[str, ...]:
@@ -88,13 +92,13 @@ def _wanted(scene: Scene, node: Node, name: str, cidr: str) -> tuple[str, ...]:
     if not (link and "UP" in link["flags"] and found["ready"]):
         return ()
     if name == node.name:
-        source = [bare(one) for one in link["addresses"] if str(subnet(one)) == cidr]
+        source = [bare(address) for address in link["addresses"] if str(subnet(address)) == cidr]
         return (cidr, "dev", device, "proto", "kernel", "src", source[0]) if source else ()
     if scene.plugin(node) == BRIDGE:
-        via = [one for one in found["addresses"] if (":" in one) == (":" in cidr)]
+        via = [address for address in found["addresses"] if (":" in address) == (":" in cidr)]
         return (cidr, "via", via[0], "proto", str(bridge.PROTOCOL)) if via else ()
     peer = scene.seen.by_name.get(name)
-    both_run = peer and all(steps.restart(scene.seen, one, FLANNEL) for one in (node, peer))
+    both_run = peer and all(steps.restart(scene.seen, end, FLANNEL) for end in (node, peer))
     if both_run and vxlan and link["addresses"]:
         return cidr, "via", bare(cidr), "dev", device, "onlink"
     return ()
@@ -112,10 +116,10 @@ def _lost(scene: Scene, node: Node) -> Iterator[Packet]:
     """Packets of the node's failed paths. Those to an address that it was seen to reach are not among them."""
 
     def between(sources: list[str], targets: list[str], name: str) -> Iterator[Packet]:
-        return (Packet(one, to, name) for one in sources for to in targets if (":" in one) == (":" in to))
+        return (Packet(source, to, name) for source in sources for to in targets if (":" in source) == (":" in to))
 
-    def pods(one: Node) -> list[str]:
-        return [str(subnet(cidr)[2]) for cidr in scene.pod_cidrs(one)]
+    def pods(owner: Node) -> list[str]:
+        return [str(subnet(cidr)[2]) for cidr in scene.pod_cidrs(owner)]
 
     own = scene.addresses(node)
     for other in scene.cut_from(node)[:SHOWN]:
@@ -129,7 +133,7 @@ def _lost(scene: Scene, node: Node) -> Iterator[Packet]:
 
 
 def _services(scene: Scene) -> list[str]:
-    return [str(subnet(one)[1]) for one in scene.ranges("service_subnet")]
+    return [str(subnet(cidr)[1]) for cidr in scene.ranges("service_subnet")]
 
 
 def diverting(scene: Scene) -> Iterator[Cause]:
@@ -154,7 +158,7 @@ def _is_obstacle(scene: Scene, node: Node, packet: Packet, way: Way, later: list
     if packet.name == "Services" or not later or later[0].discards or later[0].next_hop == way.next_hop:
         return False
     if packet.name == "pods" and scene.plugin(node) and later[0].route:
-        return any(within(later[0].route.to, one) for one in scene.ranges("pod_subnet"))
+        return any(within(later[0].route.to, cidr) for cidr in scene.ranges("pod_subnet"))
     direct = later[0].route and (not later[0].route.get("via") or packet.name == "pods")
     return bool(direct) and scene.has_healthy and not _carries_traffic(scene, node, packet, way)
 
@@ -168,11 +172,11 @@ def _is_of_cilium(route: Route) -> bool:
 
 def _carries_traffic(scene: Scene, node: Node, packet: Packet, way: Way) -> bool:
     """Whether the node reaches another through the same next hop, or a healthy node has the same policy route."""
-    healthy = [one for one in scene.nodes if one.host not in scene.failing and "network" in one.live][:SHOWN]
-    if not STANDARD_RULE.match(way.rule) and any(way in ways(one, packet.source, packet.target) for one in healthy):
+    healthy = [peer for peer in scene.nodes if peer.host not in scene.failing and "network" in peer.live][:SHOWN]
+    if not STANDARD_RULE.match(way.rule) and any(way in ways(peer, packet.source, packet.target) for peer in healthy):
         return True
-    reached = [one for one in (*scene.seen.control_planes, *healthy) if scene.reaches(node, one)]
-    pairs = ((own, to) for one in reached for own, to in zip(scene.addresses(node), scene.addresses(one)))
+    reached = [peer for peer in (*scene.seen.control_planes, *healthy) if scene.reaches(node, peer)]
+    pairs = ((own, to) for peer in reached for own, to in zip(scene.addresses(node), scene.addresses(peer)))
     return any(other.next_hop == way.next_hop for own, to in pairs for other in islice(ways(node, own, to), 1))
 
 
@@ -192,7 +196,7 @@ def _obstacle(scene: Scene, node: Node, way: Way, packet: Packet) -> Cause:
     # A VPN's kill switch discards everything else too, and a table has other routes.
     scope = way.route.to if way.route else selector(version, way.rule).get("to") or EVERYTHING[version]
     ours = [*scene.ranges("pod_subnet"), *scene.ranges("service_subnet"), packet.target]
-    confined = any(within(scope, one) for one in ours) and not (way.route and way.route.get("table"))
+    confined = any(within(scope, cidr) for cidr in ours) and not (way.route and way.route.get("table"))
     fix = steps.network_fix(f"delete it. {steps.AT_BOOT}", [step])
     cause = Cause("node.route", (node.host,), what, tuple(lines), fix, CERTAIN if way.discards else LIKELY, KIND)
     if confined if way.discards else alone:
@@ -216,7 +220,7 @@ def default(scene: Scene) -> Iterator[Cause]:
         ends = zip(scene.addresses(node), _services(scene))
         if found or any(next(ways(node, source, service), None) for source, service in ends):
             continue
-        if uplink and re.fullmatch(r"[\d.]+", usual) and any(within(usual, one) for one in uplink["addresses"]):
+        if uplink and re.fullmatch(r"[\d.]+", usual) and any(within(usual, address) for address in uplink["addresses"]):
             change = [steps.route(EVERYTHING["4"], ("default", "via", usual))]
             line = node.quote("default route", f"none; healthy nodes use the gateway {usual}")
             fix = steps.network_fix(f"use the gateway of the other nodes. {steps.AT_BOOT}", change)

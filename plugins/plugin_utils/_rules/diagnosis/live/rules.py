@@ -35,7 +35,9 @@ def causes(seen: Evidence) -> Iterator[Cause]:
     broken = {host for rule in RULES if rule not in SUSPECTING for host in _blamed(by_rule[rule])}
     for rule in SUSPECTING:
         explains = scene.explained_by({*broken, *_blamed(by_rule[rule])})
-        by_rule[rule] = [one if _is_proven(scene, one, explains) else steps.unproven(one) for one in by_rule[rule]]
+        by_rule[rule] = [
+            cause if _is_proven(scene, cause, explains) else steps.unproven(cause) for cause in by_rule[rule]
+        ]
     found = [cause for own in by_rule.values() for cause in own]
     known = bool(_blamed(found))
     yield from (cause for cause in found if not (known and cause.kind in HINTS))

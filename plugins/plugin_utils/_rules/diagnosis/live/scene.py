@@ -119,7 +119,7 @@ class Scene:
     @cached_property
     def failures(self) -> frozenset[frozenset[str]]:
         """The hosts at the ends of each path that has failed."""
-        found = {ends for one in located.breaks(self.seen) for ends in one.ends}
+        found = {ends for broken in located.breaks(self.seen) for ends in broken.ends}
         for host, path in () if found else self.seen.unanswered_paths(*PROBED):
             target = self.seen.by_name.get(path.get("node", ""))
             found.add(frozenset((host, target.host if target else host)))

@@ -20,7 +20,7 @@ KEPT = f"{paths.BACKUPS}/live"
 
 def swap(template: str, *words: object, old: object, new: object) -> Step:
     """Set a value. The template has a {} for each word, and a last one for the value."""
-    command, undo = (template.format(*(shlex.quote(str(one)) for one in (*words, value))) for value in (new, old))
+    command, undo = (template.format(*(shlex.quote(str(word)) for word in (*words, value))) for value in (new, old))
     return Step(command, undo)
 
 

@@ -67,7 +67,8 @@ def _mounted(node: Node) -> Iterator[tuple[str, int]]:
 def _restart(node: Node, point: str) -> list[Step]:
     """Running services keep what they have opened, and a container keeps its own mounts."""
     runtime = any(
-        is_below(one, point) or is_below(point, one) for one in (*RUNTIME_DATA, "/run/containerd", "/etc/cni")
+        is_below(directory, point) or is_below(point, directory)
+        for directory in (*RUNTIME_DATA, "/run/containerd", "/etc/cni")
     )
     return [Step(f"systemctl restart {' '.join((*(node.runtime_units if runtime else ()), 'kubelet'))}")]
 
@@ -82,9 +83,9 @@ def _hiding(scene: Scene, node: Node, rare: Collection[tuple[str, int]]) -> Iter
     rare: the mounts that no other node has.
     """
     storage, fails = node.live["storage"], scene.fails(node, START)
-    damaged = [one["path"] for one in node.survey.get("damage", ()) if one.get("damaged")]
+    damaged = [difference["path"] for difference in node.survey.get("damage", ()) if difference.get("damaged")]
     for point, depth in dict(_mounted(node)).items():
-        *below, mount = (one for one in storage["mounts"] if one["point"] == point)
+        *below, mount = (candidate for candidate in storage["mounts"] if candidate["point"] == point)
         if point in SYSTEM_MOUNTS or point.startswith("/run/") or not _is_used(node, point):
             continue
         in_memory, planned = mount["type"] in IN_MEMORY, point in storage["fstab"]
@@ -162,9 +163,9 @@ def _space(node: Node, path: str, directory: Directory, mount: Mount) -> Cause |
         fix = _grown(node, mount, "nr_inodes", directory["inodes"], MIN_TMPFS_INODES) or _thinned(point, directory)
         return Cause("start.disk", (node.host,), f"the file system of {path} has no free inodes", lines, fix, kind=KIND)
     # rules_disk.py reports the disks in the node's facts.
-    known = (one for one, space in (node.facts.get("disk") or {}).items() if is_full(space))
+    known = (disk for disk, space in (node.facts.get("disk") or {}).items() if is_full(space))
     if not is_exhausted(directory["free_kib"], directory["total_kib"]) or any(
-        point == (disks[one]["mount"] if one in disks else one) for one in known
+        point == (disks[disk]["mount"] if disk in disks else disk) for disk in known
     ):
         return None
     largest = node.large_files.get(path) or ()
@@ -181,7 +182,7 @@ def _grown(node: Node, mount: Mount, option: str, old: int, more: int) -> Fix | 
         return None
     point, new = mount["point"], old + max(old // 4, more)
     change = [steps.swap(f"mount {{}} -o remount,{option}={{}}", point, old=old, new=new)]
-    if any(one.startswith(f"{option}=") for one in node.live["storage"]["fstab"].get(point, ())):
+    if any(entry.startswith(f"{option}=") for entry in node.live["storage"]["fstab"].get(point, ())):
         change.append(_in_fstab(point, f"s/{option}=[0-9a-zA-Z]+/{option}={new}/"))
     return steps.fix(f"enlarge {point}, then find out what fills it", change, "its files use the node's memory")
 

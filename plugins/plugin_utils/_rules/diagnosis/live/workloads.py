@@ -27,13 +27,13 @@ RULE, KIND = "addons.pods", "live.workload"
 def causes(scene: Scene) -> Iterator[Cause]:
     """Every node needs kube-proxy and the CNI plugin's agent. Other DaemonSets may be for some nodes only."""
     workloads = scene.seen.cluster.get("workloads") or ()
-    for one in workloads:
-        if one["lacking"] and (one["rejection"] or one["event"]):
-            yield _not_created(scene, one)
-        if one["kind"] == "DaemonSet" and one["app"] in (PROXY, *AGENTS):
-            yield from _excluded(scene, one, workloads)
+    for workload in workloads:
+        if workload["lacking"] and (workload["rejection"] or workload["event"]):
+            yield _not_created(scene, workload)
+        if workload["kind"] == "DaemonSet" and workload["app"] in (PROXY, *AGENTS):
+            yield from _excluded(scene, workload, workloads)
     hosts = tuple(node.host for node in scene.nodes if FLANNEL in configuration(node))
-    installed = any(one["app"] in AGENTS for one in workloads) or any(map(scene.seen.pods, AGENTS))
+    installed = any(candidate["app"] in AGENTS for candidate in workloads) or any(map(scene.seen.pods, AGENTS))
     # If the inventory names no pod network, playbooks take that of the cluster, which is none by now.
     unnamed = scene.seen.variables.get("cni_unnamed")
     if hosts and workloads and not installed and (scene.seen.manages_cni or unnamed or scene.fails_anywhere(*ANY)):
@@ -45,72 +45,78 @@ def causes(scene: Scene) -> Iterator[Cause]:
         yield Cause("addons.missing", (CLUSTER,), "flannel's DaemonSet is missing", (line,), fix, LIKELY, KIND)
 
 
-def _name(one: Workload) -> str:
-    return f"the {one['kind']} {one['namespace']}/{one['name']}"
+def _name(workload: Workload) -> str:
+    return f"the {workload['kind']} {workload['namespace']}/{workload['name']}"
 
 
-def _retry(one: Workload) -> Command:
+def _retry(item: Workload) -> Command:
     """After failures, a controller waits for up to 17 minutes, unless its object changes."""
-    target = f"-n {one['namespace']} annotate --overwrite {one['kind'].lower()} {one['name']} kubeops.io/retry"
+    target = f"-n {item['namespace']} annotate --overwrite {item['kind'].lower()} {item['name']} kubeops.io/retry"
     return kubectl(f"{target}=now", f"{target}-")
 
 
-def _not_created(scene: Scene, one: Workload) -> Cause:
-    lacks = f"{_name(one)} lacks {counted(one['lacking'], 'pod')}"
-    event = one["event"] and f"event FailedCreate: {one['event']}"
-    if not one["rejection"]:
-        fix = Fix("a dry run of its pod passes now, so let its controller try again", _retry(one))
+def _not_created(scene: Scene, workload: Workload) -> Cause:
+    lacks = f"{_name(workload)} lacks {counted(workload['lacking'], 'pod')}"
+    event = workload["event"] and f"event FailedCreate: {workload['event']}"
+    if not workload["rejection"]:
+        fix = Fix("a dry run of its pod passes now, so let its controller try again", _retry(workload))
         return Cause(RULE, (CLUSTER,), lacks, (event,), fix, LIKELY, "live.lacking")
-    what = f"{rules_job.culprit(one['culprit'])} rejects its pods, so {lacks}"
-    fix = rules_job.admit(one["culprit"], one["rejection"])
+    what = f"{rules_job.culprit(workload['culprit'])} rejects its pods, so {lacks}"
+    fix = rules_job.admit(workload["culprit"], workload["rejection"])
     without = [
-        node.host for node in scene.nodes if one["kind"] == "DaemonSet" and not scene.seen.pods_on(node, one["app"])
+        node.host
+        for node in scene.nodes
+        if workload["kind"] == "DaemonSet" and not scene.seen.pods_on(node, workload["app"])
     ]
-    lines = (f"dry run: {one['rejection']}", event, f"no pod on {some(without)}" if without else "")
-    return Cause("job.admission", (CLUSTER,), what, lines, replace(fix, then=fix.then or _retry(one)), kind=KIND)
+    lines = (f"dry run: {workload['rejection']}", event, f"no pod on {some(without)}" if without else "")
+    return Cause("job.admission", (CLUSTER,), what, lines, replace(fix, then=fix.then or _retry(workload)), kind=KIND)
 
 
-def _excluded(scene: Scene, one: Workload, workloads: Sequence[Workload]) -> Iterator[Cause]:
+def _excluded(scene: Scene, workload: Workload, workloads: Sequence[Workload]) -> Iterator[Cause]:
     """Another DaemonSet of the same application may serve these nodes, even while it replaces its pod there."""
-    same = (other for other in workloads if (other["kind"], other["app"]) == (one["kind"], one["app"]))
-    left_out = set(one["excluded"]).intersection(
+    same = (other for other in workloads if (other["kind"], other["app"]) == (workload["kind"], workload["app"]))
+    left_out = set(workload["excluded"]).intersection(
         *(other["excluded"] for other in same if other["selector"].get(OS_LABEL) != "windows")
     )
-    nodes = [node for node in scene.nodes if node.name in left_out and not scene.seen.pods_on(node, one["app"])]
-    if scene.seen.migration and LABEL in one["selector"]:  # the new network starts on each node in its turn
-        plugin = CILIUM if CILIUM in one["app"] else FLANNEL
+    nodes = [node for node in scene.nodes if node.name in left_out and not scene.seen.pods_on(node, workload["app"])]
+    if scene.seen.migration and LABEL in workload["selector"]:  # the new network starts on each node in its turn
+        plugin = CILIUM if CILIUM in workload["app"] else FLANNEL
         nodes = [node for node in nodes if plugin in configuration(node)]
-    if not nodes or (one["app"] == PROXY and not scene.seen.pods(PROXY)):
+    if not nodes or (workload["app"] == PROXY and not scene.seen.pods(PROXY)):
         return  # rules_objects.py compares kube-proxy's DaemonSet with kubeadm's
-    if scene.seen.pods("cilium") and one["app"] != "cilium" and not scene.fails_anywhere(*ANY):
+    if scene.seen.pods("cilium") and workload["app"] != "cilium" and not scene.fails_anywhere(*ANY):
         return  # a migration
     calls, undo, lines = [], [], []
     for node in nodes:
-        found = one["excluded"][node.name]
+        found = workload["excluded"][node.name]
         for key in found["labels"]:
-            lines.append(f"its nodeSelector has {key}={one['selector'][key]}, and the Node {node.name} does not")
-            if scene.seen.pods(one["app"]):
+            lines.append(f"its nodeSelector has {key}={workload['selector'][key]}, and the Node {node.name} does not")
+            if scene.seen.pods(workload["app"]):
                 label = f"label node {node.name} {key}"
-                calls.append(f"{label}={one['selector'][key]}")
+                calls.append(f"{label}={workload['selector'][key]}")
                 undo.append(f"{label}-")
             else:
-                calls.append(_patch(one, nodeSelector={key: None}))
-                undo.append(_patch(one, nodeSelector={key: one["selector"][key]}))
+                calls.append(_patch(workload, nodeSelector={key: None}))
+                undo.append(_patch(workload, nodeSelector={key: workload["selector"][key]}))
         lines += [f"it does not tolerate the taint {taint} of the Node {node.name}" for taint in found["taints"]]
     # Without the taint, all other pods could run there too.
-    if keys := sorted({re.split("[=:]", taint)[0] for node in nodes for taint in one["excluded"][node.name]["taints"]}):
+    if keys := sorted(
+        {re.split("[=:]", taint)[0] for node in nodes for taint in workload["excluded"][node.name]["taints"]}
+    ):
         added = ({"key": key, "operator": "Exists"} for key in keys)
-        calls.append(_patch(one, tolerations=[*one["tolerations"], *added]))
-        undo.append(_patch(one, tolerations=one["tolerations"]))
+        calls.append(_patch(workload, tolerations=[*workload["tolerations"], *added]))
+        undo.append(_patch(workload, tolerations=workload["tolerations"]))
     risk = "someone may be keeping it off these nodes on purpose. A label also affects other pods"
     fix = Fix("let its pods run there", kubectl(*dict.fromkeys(calls)), risk=risk, undo=kubectl(*dict.fromkeys(undo)))
-    if scene.seen.pods(one["app"]) and any(any(one["excluded"][node.name]["labels"].values()) for node in nodes):
+    if scene.seen.pods(workload["app"]) and any(
+        any(workload["excluded"][node.name]["labels"].values()) for node in nodes
+    ):
         text = "correct its nodeSelector, or the Node's label if no other pod needs its present value"
         fix = Fix(text, query("get nodes --show-labels"))
-    what = f"{_name(one)} has no pod on the node, because its selector or tolerations exclude it"
+    what = f"{_name(workload)} has no pod on the node, because its selector or tolerations exclude it"
     yield Cause(RULE, tuple(node.host for node in nodes), what, tuple(lines), fix, kind=KIND)
 
 
-def _patch(one: Workload, **spec: object) -> str:
+def _patch(workload: Workload, **spec: object) -> str:
     patch = json.dumps({"spec": {"template": {"spec": spec}}})
-    return f"-n {one['namespace']} patch daemonset {one['name']} -p {shlex.quote(patch)}"
+    return f"-n {workload['namespace']} patch daemonset {workload['name']} -p {shlex.quote(patch)}"
