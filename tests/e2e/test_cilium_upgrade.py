@@ -34,7 +34,7 @@ from .test_adoption import adopt
 pytestmark = FULL_ONLY
 CREATE = "create_cluster"
 TOKEN = "s3cr3t-of-the-operator"
-THEIR_VALUES = {
+THEIR_VALUES: dict[str, Any] = {
     "ipam": {"operator": {"clusterPoolIPv4PodCIDRList": ["10.42.0.0/16"]}},
     "operator": {"replicas": 1, "extraEnv": [{"name": "API_TOKEN", "value": TOKEN}]},
     "cluster": {"name": "legacy"},
