@@ -105,6 +105,8 @@ def collection_name(name: str) -> str:
     if role not in roles() or name in role_variables(role) or name in playbook_variables.BY_NAME:
         return ""
     ending = name.removeprefix(f"{role}_")
+    if name.endswith("_cluster_name") and f"{role}_snapshot_directory" in role_variables(role) and ending == "name":
+        return "etcd_backup_cluster_name"  # it names the role's backups; kubeops_cluster_name would rename the cluster
     words = [role] if ending in MAIN_SETTING else [name, ending, f"package_{ending}"]
     words += [*map(in_our_words, words), *(f"extra_{word}" for word in words)]
     candidates = (f"{prefix}{word}" for prefix in (schema.PREFIX, "upgrade_cluster_") for word in words)

@@ -203,6 +203,11 @@ def test_a_setting_under_the_prefix_of_a_role_is_refused(name: str, meant: str) 
     assert (found.level, found.fix) == ("error", f"rename it to kubeops_{meant}")
 
 
+def test_a_cluster_name_for_backups_is_refused() -> None:
+    (found,) = check(Given(["create_cluster"], inventory=["upgrade_cluster_name", "etcd_cluster_name"], alone=False))
+    assert (found.level, found.fix) == ("error", "rename it to etcd_backup_cluster_name")
+
+
 def test_variables_of_users_with_the_prefix_of_a_role_are_not() -> None:
     names = ["worker_count", "worker_name", "cni_version", "etcd_version", "control_plane_endpoint"]
     assert not [*check(Given(["create_cluster"], inventory=names, referenced=["control_plane_endpoint"]))]
