@@ -85,7 +85,6 @@ breaking_changes:
   - Variables - role variables that only repeated another are removed, such as ``control_plane_pod_subnet``,
     ``cni_plugin`` and ``plan_upgrade_canary``. Each is refused with the name to use. To set a value for one role in
     your own playbook, give the ``kubeops_`` variable in that role's ``vars``.
-  - Variables - ``upgrade_cluster_name`` is removed. Backups are named after ``etcd_backup_cluster_name``.
   - Versions - ``create_cluster`` updates the pod network to flannel 0.29.0 or Calico 3.33.1 (3.32.4 before Kubernetes
     1.35), unless ``cni_manifest`` or a bundle provides the manifest. Mirrors need the new images, including
     ``calico/calico`` and ``calico/third-party-cni-plugins``. Windows workers get flannel 0.29.0 and the CNI plugins
@@ -149,6 +148,7 @@ bugfixes:
   - Adoption - ``create_cluster`` installed a second flannel or Calico beside one in another namespace. It now also
     refuses field conflicts before any change, and names the settings that flannel would lose.
   - Adoption - preflight refused the etcd image that ``take_over_cluster`` had asked for.
+  - Advice - some errors advised to delete objects, Helm releases, images or addresses that could be in use.
   - Backups - ``remove_node``, ``replace_control_plane`` and ``reset_node`` could delete the only backups.
   - Backups - retention could remove a complete backup in favor of an incomplete one. Without ``etcd_backup_retention``,
     ``backup_etcd`` now keeps as many backups as the timer.

@@ -195,7 +195,7 @@ def test_an_existing_object_is_replaced_only_on_request_and_is_kept(shop: Shop) 
     assert shop.get("Secret")["data"] == later
 
     shop.patch("Secret", immutable=True)
-    with pytest.raises(Refusal, match="delete it first"):
+    with pytest.raises(Refusal, match="HTTP 422: Invalid"):
         shop.restore(overwrite=True)
     assert shop.get("Deployment")["spec"]["replicas"] == 0
 

@@ -94,7 +94,7 @@ def wait(gateways: Sequence[Gateway], wanted: Wanted, timeout: float, source: So
             if not why:
                 return found
             if clock.monotonic() > deadline:
-                fix = "check the etcd logs, remove unexpected members (etcd_member with state=absent), then run again"
+                fix = "check the etcd logs, and that the inventory has the hosts of all members; then run again"
                 raise KubeopsError("the etcd members do not form one healthy cluster", seen=why, fix=fix)
             time.sleep(POLL_SECONDS)
 

@@ -192,8 +192,8 @@ def _encryption(wanted: MadeWith, live: MadeWith) -> list[Refused]:
             "Secrets would become unreadable",
             ENCRYPTION,
             f"set {ENCRYPTION} to true; to disable encryption, put the identity provider first in that file on every "
-            "control plane, restart the API servers, rewrite all Secrets (kubectl get secrets -A -o json | kubectl "
-            "replace -f -), then remove --encryption-provider-config from the API server manifest on every control "
-            "plane",
+            "control plane, restart the API servers, rewrite every resource that the file lists (kubectl get secrets "
+            "-A -o json | kubectl replace -f -, and so on), then remove --encryption-provider-config from the API "
+            "server manifest on every control plane",
         )
     ]

@@ -95,7 +95,7 @@ def require_alone(markers: MarkerData, members: Sequence[Member] | None) -> None
             "cannot check whether this node's etcd has other members, so resetting the node could break their cluster",
             seen="etcd has data on this node but is not responding",
             fix="get etcd running (check the container runtime, the kubelet and crictl logs), or continue with "
-            "kubeops_on_partial=resume; if you are sure that it is the only member, run kubeadm reset on this node",
+            "kubeops_on_partial=resume; if it is the only member, copy its data elsewhere, and run kubeadm reset here",
             rule="etcd_silent",
         )
     if members is not None and len(members) > 1:

@@ -131,7 +131,7 @@ def _decide_class(changes: Changes, name: str, found: Object | None) -> None:
         raise Refusal(
             f"the RuntimeClass {name} exists with another handler",
             f"its handler is {found['handler']}",
-            f"delete that RuntimeClass, or remove {name} from kubeops_node_runtimes",
+            f"remove {name} from kubeops_node_runtimes, or delete that RuntimeClass if no workload uses it",
             rule="runtime.class",
         )
     selector = (found or {}).get("scheduling", {}).get("nodeSelector", {})

@@ -43,7 +43,7 @@ class Restore:
                 try:
                     self._replace(item, dry_run=True)
                 except LastingError as error:
-                    item.obstacle = f"{error.seen}; delete it first"
+                    item.obstacle = error.seen
                 except KubeopsError:
                     continue  # the real request is retried
 

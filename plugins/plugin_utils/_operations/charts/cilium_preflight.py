@@ -123,7 +123,7 @@ def _judge_validator(session: Session, pod: Mapping[str, Any], version: str) -> 
         raise Refusal(
             f"Cilium {version} rejects some network policies, so Cilium was not changed",
             some(invalid, SHOWN),
-            f"correct or delete these policies and run again, or restore the previous version in {VARIABLE}",
+            f"correct these policies and run again, or restore the previous version in {VARIABLE}",
             rule="network.cilium_policies",
         )
     if restarts > RESTARTS:

@@ -30,8 +30,8 @@ UNKNOWN_KIND = re.compile(r'no matches for kind \\?"(\w+)')
 # Parts of helm's messages, and what to do about them.
 FIXES = {
     helm.UNREACHABLE: "check the load on the controller and the control plane, and run again",
-    "invalid ownership metadata": "these objects were installed without this release. Delete them, or adopt them "
-    "once with helm upgrade --install --take-ownership",
+    "invalid ownership metadata": "another release or a manifest has installed these objects. Keep managing them that "
+    "way: turn them off in values, or do not list the chart. For Cilium, keep cni_manifest or set kubeops_cni to none",
     "conflict with": "another field manager owns these fields. Put its settings into values, or overwrite them with "
     "addons_force_conflicts (for Cilium, cni_force_conflicts)",
     "no matches for kind": "install the CustomResourceDefinitions first, with an earlier entry of kubeops_extra_addons",
@@ -91,10 +91,9 @@ class Deployment:
             try:
                 self._act(package)
             except KubeopsError as error:
-                where = f"--namespace {self._chart.namespace}"
                 fix = (
-                    f"kubectl {where} get pods,events shows what is not ready. Correct the cause and run again, or "
-                    f"restore the previous revision with helm {where} rollback {self._chart.name}"
+                    f"kubectl --namespace {self._chart.namespace} get pods,events shows what is not ready. Correct the "
+                    "cause, or restore the previous version and values in the inventory, and run again"
                 )
                 raise _with_fix(error, fix) from error
         return plan

@@ -80,12 +80,13 @@ def refuse_unsafe(chart: Chart, package: Package, live: Release) -> None:
     command = f"--namespace {chart.namespace} {chart.name}"
     if live.chart != package.name:
         seen = f"it runs the chart {live.chart}, but the inventory names {package.name}"
-        fix = "choose another name or namespace, or remove the release first"
+        fix = "correct the chart, or choose another name or namespace"
         raise Refusal(f"{chart.release} belongs to another chart", seen, fix, rule="addons.other_chart")
     if live.status == UNINSTALLING or (live.pending and not live.ours):
         seen = f"revision {live.revision} has the status {live.status}"
-        repair = "uninstall" if live.status == UNINSTALLING or live.revision == 1 else "rollback"
-        fix = f"wait until it has finished. If it was interrupted, run helm {repair} {command}"
+        # The objects of an interrupted installation may be in use. A rollback to its own revision keeps them.
+        repair = f"rollback {command} {max(live.revision - 1, 1)}" if live.pending else f"uninstall {command}"
+        fix = f"wait until it has finished. If it was interrupted, run helm {repair}"
         raise Refusal(f"Another helm command is changing {chart.release}", seen, fix, rule="addons.busy")
     if not live.ours and numbers(live.version) > numbers(package.version):
         seen = f"it was upgraded to {live.version} with helm, and the inventory has {package.version}"

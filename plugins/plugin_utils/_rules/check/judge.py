@@ -31,7 +31,7 @@ MIGRATING = "not compared: a migration is unfinished"
 RESOURCES = (
     ("cpu_percent", "CPU load (15 minutes)", "see what runs there (top), move pods away, or add CPUs"),
     ("memory_percent", "Memory used", "see what uses it (ps aux --sort=-rss), or add memory"),
-    ("disk_percent", "Fullest disk", "remove old files and images (crictl rmi --prune), or enlarge it"),
+    ("disk_percent", "Fullest disk", "see what fills it (du, crictl images), or enlarge it"),
 )
 PATHS = {
     DNS_SERVICE: ("the DNS Service is not responding", "check the CoreDNS pods, and kube-proxy on this node"),

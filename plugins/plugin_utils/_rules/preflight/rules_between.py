@@ -93,7 +93,8 @@ IDENTITIES: tuple[tuple[str, str, Reader, str], ...] = (
         "nodes.machine_id",
         "machine-id",
         _machine_id,
-        "empty /etc/machine-id, run systemd-machine-id-setup, then reboot",
+        "on hosts that have not joined, empty /etc/machine-id, run systemd-machine-id-setup, then reboot. DHCP may "
+        "then assign another address, so remove a node from the cluster first",
     ),
     ("nodes.product_uuid", "product_uuid", _product_uuid, "give each virtual machine a unique UUID"),
     ("nodes.mac", "MAC address", _mac, "give each virtual machine a unique MAC address"),

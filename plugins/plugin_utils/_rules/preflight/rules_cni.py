@@ -45,7 +45,7 @@ def host_ports(observed: Observed, __: Thresholds) -> Iterator[Finding]:
         taken = {entry["port"]: entry["process"] for entry in listening if entry["protocol"] == "tcp"}
         for port in sorted(needed.keys() & taken.keys()):
             message = f"port {port} is needed for {needed[port]}, but {taken[port] or 'another process'} listens on it"
-            fix = "stop that process, or move it to another port"
+            fix = "move that process to another port, or stop it if neither the node's routes nor its clients need it"
             yield Finding("node.port_taken", level, message, fix, hosts=(host,))
 
 
@@ -83,7 +83,7 @@ def second_network(observed: Observed, __: Thresholds) -> Iterator[Finding]:
         level = WARNING if observed.inventory.is_given("cni_manifest") else ERROR
         message = f"the cluster has {' and '.join(running)}, so this would install a second pod network beside it"
         same = f"{running[0]} or none" if running[0] in BY_NAME["kubeops_cni"].choices else "none"
-        fix = f"set it to {same}. To migrate, add network.second to preflight_ignore, and remove the old one afterwards"
+        fix = f"set it to {same}; migrate_cluster does not support this change"
         if (*running, plugin) in SUPPORTED:
             fix = f"set it back to {running[0]}; {MIGRATE}"
         yield Finding("network.second", level, message, fix, variable="kubeops_cni", value=plugin)

@@ -30,8 +30,7 @@ def in_use(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     responders = [mac for seen in observed.reachability.values() for mac in _responders(seen)]
     if owners:
         message = f"is already configured on {some(owners)}, and not by keepalived"
-        fix = f"remove it there (ip address show to {vip}), or {CHOOSE_ANOTHER}"
-        yield Finding(IN_USE, ERROR, message, fix, hosts=tuple(owners), variable="kubeops_vip", value=vip)
+        yield Finding(IN_USE, ERROR, message, CHOOSE_ANOTHER, hosts=tuple(owners), variable="kubeops_vip", value=vip)
     elif other_macs := other_machines(responders, balancers):
         message = f"is already in use by another machine, with MAC address {', '.join(other_macs)}"
         yield Finding(IN_USE, ERROR, message, CHOOSE_ANOTHER, variable="kubeops_vip", value=vip)

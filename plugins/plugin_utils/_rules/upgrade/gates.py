@@ -324,9 +324,7 @@ def _disk(seen: Seen, limits: Limits, etcd_copies: int) -> Iterator[Finding]:
                 )
             elif free < least:
                 message = f"{path} has {free} MiB free, but {least} MiB are required"
-                yield Finding(
-                    "gate.disk", ERROR, message, "free disk space, for example with crictl rmi --prune", (name,)
-                )
+                yield Finding("gate.disk", ERROR, message, "free up space there, or enlarge the disk", (name,))
 
 
 def _certificates(seen: Seen, limits: Limits) -> Iterator[Finding]:

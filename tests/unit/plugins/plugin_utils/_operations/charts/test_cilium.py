@@ -264,6 +264,14 @@ def test_unsafe_changes(live: release.Release, change: Change, rule: str) -> Non
     assert refused.removeprefix("network.cilium_") == rule
 
 
+@pytest.mark.parametrize(("revision", "status", "target"), [(1, "pending-install", 1), (4, "pending-upgrade", 3)])
+def test_the_fix_for_an_interrupted_helm_keeps_the_release(revision: int, status: str, target: int) -> None:
+    package, live = release.Package(Path(), "cilium", OLD, ""), release.Release(revision, status, "cilium", OLD)
+    with pytest.raises(Refusal) as refusal:
+        release.refuse_unsafe(cilium.chart({}, {}), package, live)
+    assert refusal.value.fix.endswith(f"helm rollback --namespace kube-system cilium {target}")
+
+
 @pytest.mark.parametrize(
     ("restarted", "installed", "wanted", "expected"),
     [
