@@ -159,7 +159,7 @@ def _etcd(expected: Expected, observed: Observed) -> Iterator[Finding]:
 def _member(node: Node | None, member: Member) -> Iterator[Finding]:
     name = member.name or f"{member.id} (never started)"
     if node is None:
-        fix = "remove the member (module etcd_member, state=absent), because it counts towards quorum"
+        fix = "add its host to the inventory. Only if that host is gone for good: module etcd_member, state=absent"
         yield finding("etcd_member_unknown", None, f"etcd member {name} is not a control plane in the inventory", fix)
         return
     if member.full:
@@ -188,5 +188,7 @@ def _addresses(expected: Expected, observed: Observed) -> Iterator[Finding]:
         message = (
             f"{len(pods)} pods are unreachable, because their IPs are outside the node's pod CIDR {ranges}: {shown}"
         )
-        fix = "delete them, so that they are recreated: kubectl delete pod --namespace NAMESPACE NAME"
+        fix = (
+            "kubectl delete pod --namespace NAMESPACE NAME. Save a pod without a controller first: it is not recreated"
+        )
         yield finding("pod_address", nodes.get(name, Node(name, "", required=False)), message, fix)
