@@ -184,10 +184,13 @@ def unreachable_hosts(seen: Evidence) -> Iterator[Cause]:
         return
     needed = not (seen.partial or rules_etcd.has_quorum(seen) or rules_etcd.can_regain_quorum(seen))
     voters = rules_etcd.members(seen) if needed and seen.control_planes else {}
+    # A Node stays Ready for most of a minute after its machine has stopped.
+    kubelets = (seen.cluster.get("job") or {}).get("kubelets") or {}
+    silent_kubelets = {failure["node"] for failure in kubelets.get("failures", ())}
     for node in (node for node in seen.nodes if node.unreachable):
         found = seen.node_objects.get(node.name) or {}
         fix = "start the machine, or correct Ansible's connection to it (address, SSH, sudo, Python)"
-        if found.get("ready"):
+        if found.get("ready") and node.name not in silent_kubelets:
             fix = "the Node is Ready, so check Ansible's connection to it (address, SSH, sudo, Python)"
         elif node.name in voters:
             fix += ". etcd needs these hosts for its quorum. Only if they are permanently lost, run rescue_etcd"

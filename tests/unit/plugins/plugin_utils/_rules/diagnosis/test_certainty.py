@@ -93,3 +93,12 @@ def test_a_failed_probe_in_a_working_cluster_is_repeated_once():
 
 def test_a_member_that_is_slow_for_one_host_is_healthy():
     assert rank.ranked(evidence(cp1={"etcd": listing(*NAMES, down=["cp1"])}, cp2={"etcd": listing(*NAMES)})) == []
+
+
+@pytest.mark.parametrize(("silent", "fix"), [([], "the Node is Ready"), (["cp3"], "start the machine")])
+def test_a_ready_node_whose_kubelet_is_silent_too_may_be_down(silent, fix):
+    healthy = evidence()
+    failures = [{"server": "cp1", "node": name, "error": "no route to host"} for name in silent]
+    cluster = {**healthy.cluster, "job": {"kubelets": {"failures": failures, "tested": 3}}}
+    seen = Evidence([*healthy.nodes[:2], Node("cp3", "cp3", True, unreachable="timed out")], cluster)
+    assert rank.ranked(seen)[0].fix.text.startswith(fix)
