@@ -57,6 +57,10 @@ options:
     type: list
     elements: str
     default: []
+  watch:
+    description: Whether to test a watch through O(endpoint). With V(false), an earlier call has, and it has lasted.
+    type: bool
+    default: true
   read:
     description:
       - What to read. The action plugin of M(kubeops.cluster.node_repair) uses all values but V(evidence).
@@ -155,6 +159,7 @@ OPTIONS: dict[str, Any] = {
     "group": {"type": "str", "choices": ["control_plane", "workers"]},
     "endpoint": {"type": "str", "default": ""},
     "earlier": {"type": "list", "elements": "str", "default": []},
+    "watch": {"type": "bool", "default": True},
     "read": {"type": "str", "choices": list(READS), "default": "evidence"},
     "content": {"type": "dict", "default": {}},
 }

@@ -32,7 +32,7 @@ options:
     choices: [present, started, absent, verified]
     default: present
   namespace:
-    description: For O(state=absent), the namespace that O(state=started) has returned.
+    description: The namespace that O(state=started) has returned, to delete it or to use its pods again.
     type: str
     default: ''
   unrouted:
@@ -74,6 +74,10 @@ options:
     description: Seconds to wait for the pods to be ready, and for those of an earlier run to be gone.
     type: int
     default: 120
+  stall:
+    description: For O(state=started), the seconds to wait while no pod makes progress. V(0) is no limit.
+    type: int
+    default: 0
 extends_documentation_fragment:
   - kubeops.cluster.attributes.reads
   - kubeops.cluster.verification.nodes
@@ -121,6 +125,7 @@ OPTIONS: dict[str, Any] = {
     "network": {"type": "str", "default": ""},
     "whole": {"type": "bool", "default": True},
     "timeout": {"type": "int", "default": 120},
+    "stall": {"type": "int", "default": 0},
 }
 
 
@@ -178,7 +183,8 @@ def beside_other_runs(module: AnsibleModule) -> Mapping[str, Any]:
     with privileged() as client:
         if params["state"] == "started":
             names = {node["name"] for node in params["nodes"]}
-            return unlocked.start(client, Runner(module), params["image"], names, params["timeout"])
+            limits = unlocked.Limits(params["timeout"], params["stall"])
+            return unlocked.start(client, Runner(module), params["image"], names, limits, params["namespace"])
         unlocked.remove(client, Runner(module), params["namespace"])
     return {}
 

@@ -489,6 +489,16 @@ def flannel_blocked_among_unusual_nodes(cluster: Cluster) -> Iterator[float]:
     everywhere(cluster, EVERYBODY, UNUSUAL.format(add="del", A="D"))
 
 
+PROBES = "OUTPUT -t raw -p tcp --dport 8080 -m length --length 1: -j DROP"
+
+
+@outage("unhealthy.pod", names="Readiness probe failed", by_hand={"w2": f"iptables -w -D {PROBES}"})
+def pods_of_a_node_never_become_ready(cluster: Cluster) -> Iterator[float]:
+    """No error is reported, so only the lack of progress ends the wait for the test pods."""
+    cluster.sh("w2", f"iptables -w -A {PROBES}")
+    yield 0
+
+
 @outage("pods.routes", names="kubeops.cluster.network_change")
 def route_to_pods_discards(cluster: Cluster) -> Iterator[float]:
     cidr = cluster.kubectl("cp1", "get node w2 -o jsonpath={.spec.podCIDR}").strip()

@@ -6,6 +6,7 @@
   become: false
   vars: {ansible_become: false}
   run_once: true
+  when: __diagnose_cluster_suspects.booting
 
 - name: Inspect the hosts again
   ansible.builtin.import_tasks: inspect.yml

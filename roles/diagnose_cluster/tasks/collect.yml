@@ -22,8 +22,10 @@
 - name: Start test pods on each node
   kubeops.cluster.node_step:
     function: health/diagnosis.py:start_pods
-    options: {after_outage: "{{ __diagnose_cluster_after_outage }}"}
-    per_host: {collected: __diagnose_cluster_evidence}
+    options:
+      after_outage: "{{ __diagnose_cluster_after_outage }}"
+      again: "{{ __diagnose_cluster_suspects.waits_until | default('') | length > 0 }}"
+    per_host: {collected: __diagnose_cluster_evidence, started: __diagnose_cluster_pods}
   register: __diagnose_cluster_pods
   run_once: true
 
@@ -47,9 +49,9 @@
   register: __diagnose_cluster_tested
   run_once: true
 
-- name: Collect evidence again if it does not, or if the test has waited for a recovery
+- name: Collect evidence again where it does not, or if the test has waited for a recovery
   ansible.builtin.include_tasks: evidence.yml
-  when: __diagnose_cluster_after_outage | bool or __diagnose_cluster_tested.unexplained
+  when: __diagnose_cluster_after_outage | bool or inventory_hostname in __diagnose_cluster_tested.unexplained
 
 - name: Find the components that fail
   kubeops.cluster.role_plan:

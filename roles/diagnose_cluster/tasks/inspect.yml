@@ -13,6 +13,7 @@
     function: health/pod_test.py:remove
     inputs: {started: "{{ __diagnose_cluster_pods }}"}
   run_once: true
+  when: __diagnose_cluster_suspects.waits_until | length == 0
 
 - name: Look again while hosts are starting
   ansible.builtin.include_tasks: again.yml

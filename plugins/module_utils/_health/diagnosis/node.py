@@ -60,7 +60,8 @@ def collect(runner: Runner, options: Mapping[str, Any], survey: Callable[[], Any
             return read()
 
     parts: dict[str, Callable[[], Any]] = {
-        "cut_watch": lambda: _cut_watch(options.get("endpoint", "")),  # first, because it only waits
+        # First, because it only waits.
+        "cut_watch": lambda: _cut_watch(options.get("endpoint", "")) if options.get("watch", True) else "",
         "facts": lambda: probe_node(runner, SECTIONS),
         "logs": lambda: _logs(runner, now),
         "containers": lambda: containers.collect(now),
@@ -92,12 +93,12 @@ def collect(runner: Runner, options: Mapping[str, Any], survey: Callable[[], Any
     }
 
 
-def _cut_watch(endpoint: str) -> str:
+def _cut_watch(endpoint: str) -> str | None:
     """Without an API server or credentials on this node, other parts have the finding."""
     if endpoint and files.read_text(API_SERVER_MANIFEST) is not None:
         with suppress(KubeopsError), privileged() as client:
             return watches.cut(client, endpoint)
-    return ""
+    return None
 
 
 def _cluster(earlier: Sequence[str]) -> dict[str, Any]:

@@ -241,7 +241,7 @@ class Observed(TypedDict, total=False):
     held: list[str]
     large_files: dict[str, list[LargeFile]]
     set_aside: list[str]
-    cut_watch: str
+    cut_watch: str | None
     short_timeouts: list[str]
     cgroup_drivers: dict[str, str]
     network: NodeNetwork

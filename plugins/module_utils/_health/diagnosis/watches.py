@@ -20,11 +20,11 @@ SHORTEST_TIMEOUT = 60
 UNITS = {"us": 1e-6, "ms": 1e-3, "": 1e-3, "s": 1, "m": 60, "h": 3600, "d": 86400}
 
 
-def cut(api: ApiClient, endpoint: str) -> str:
-    """How a quiet watch has ended early, twice; empty if it lasts, or if requests fail too."""
+def cut(api: ApiClient, endpoint: str) -> str | None:
+    """How a quiet watch has ended early, twice; empty if it lasts, and None if requests fail too."""
     through = uncached(api).at(f"https://{endpoint}")
     if not (endpoint and through.within(2.0).ready()):
-        return ""
+        return None
     return _watch(through) and _watch(through)
 
 

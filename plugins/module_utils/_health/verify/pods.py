@@ -155,6 +155,11 @@ def expose(
         "ipFamilyPolicy": families,
     }
     service = client.create(object_path("services", "", namespace), {"metadata": {"name": NAME}, "spec": spec}) or {}
+    return addresses(service)
+
+
+def addresses(service: Mapping[str, Any]) -> list[str]:
+    """Each ADDRESS:PORT of the servers' Service."""
     return [f"{bracket(address)}:{PORT}" for address in service.get("spec", {}).get("clusterIPs", ())]
 
 

@@ -11,8 +11,8 @@ from __future__ import annotations
 import re
 import secrets
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from contextlib import suppress
-from typing import Any, TypedDict
+from contextlib import closing, suppress
+from typing import Any, NamedTuple, TypedDict
 
 from ..._core import clock, paths
 from ..._core.errors import KubeopsError
@@ -34,10 +34,9 @@ SECONDS_PER_NODE = 3
 # The kubelet retries a failed sandbox or container within this time.
 ERROR_SECONDS = 15
 ROLLOUT_SECONDS = 10
-# A kubelet reports a new pod at once, before it pulls or starts anything. So it gets only this share of the timeout.
-ACCEPT_SHARE = 0.4
 # Reasons of events: pkg/kubelet/events/event.go, pkg/controller/controller_utils.go and pkg/scheduler.
 PULLING, PULLED, FORBIDDEN, UNSCHEDULABLE = "Pulling", "Pulled", "FailedCreate", "FailedScheduling"
+IS_PULLING = "the image is still being pulled"
 _IMAGE = re.compile(r"[Ff]ailed to pull image|ErrImage|ImagePullBackOff|InvalidImageName")
 
 
@@ -59,14 +58,23 @@ class Started(TypedDict):
     without_pods: WithoutPods
 
 
-def start(api: ApiClient, runner: Runner, image: str, names: Collection[str], timeout: float) -> Started:
-    """Start both pods on those of the nodes that are Ready. timeout: for pods that show no error."""
+class Limits(NamedTuple):
+    """Seconds for pods that show no error: in all, and without progress of any pod. stall is 0 for no such limit."""
+
+    timeout: float
+    stall: float = 0
+
+
+def start(
+    api: ApiClient, runner: Runner, image: str, names: Collection[str], limits: Limits, namespace: str = ""
+) -> Started:
+    """Start both pods on those of the nodes that are Ready. namespace: of an earlier call, to use its pods again."""
     _remove_expired(api)
     known = {name: node for name, node in probe.nodes(api).items() if node.testable}
     wanted = sorted(name for name in names if name in known and known[name].ready.ready)
     untested = {name: "the node is not Ready" for name in names if name in known and not known[name].ready.ready}
     found: Started = {
-        "namespace": PREFIX + secrets.token_hex(4),
+        "namespace": namespace or PREFIX + secrets.token_hex(4),
         "pods": [],
         "clients": [],
         "services": [],
@@ -76,13 +84,17 @@ def start(api: ApiClient, runner: Runner, image: str, names: Collection[str], ti
     if not wanted:
         return found
     lifetime = max(LIFETIME_SECONDS, SECONDS_PER_NODE * len(wanted))
-    _remove_later(runner, found["namespace"], lifetime)
     try:
-        only = [] if len(wanted) == len(known) else wanted
-        found["services"] = _create(api, found["namespace"], image, only, lifetime)
+        if namespace:
+            found["services"] = pods.addresses(api.get(object_path("services", NAME, namespace)) or {})
+        else:
+            _remove_later(runner, found["namespace"], lifetime)
+            only = [] if len(wanted) == len(known) else wanted
+            found["services"] = _create(api, found["namespace"], image, only, lifetime)
         if is_open := _may_be_isolated(api):
             pods.allow_traffic(api, found["namespace"])
-        _wait(api, found, wanted, timeout + pods.creation_seconds(len(wanted)))
+        with closing(api.kept()) as kept:
+            _wait(kept, found, wanted, Limits(limits.timeout + pods.creation_seconds(len(wanted)), limits.stall))
         if not is_open and _may_be_isolated(api):  # a policy engine has just added the cluster's first policy
             pods.allow_traffic(api, found["namespace"])
         found["targets"] = targets.read(api, ROLLOUT_SECONDS)
@@ -104,11 +116,17 @@ def _create(api: ApiClient, namespace: str, image: str, only: Sequence[str], lif
     return pods.expose(api, namespace, "Local", "PreferDualStack")
 
 
-def _wait(api: ApiClient, found: Started, wanted: Sequence[str], timeout: float) -> None:
+def _wait(api: ApiClient, found: Started, wanted: Sequence[str], limits: Limits) -> None:
     began, namespace = clock.monotonic(), found["namespace"]
+    progress: dict[int, float] = {}
+    verdicts: dict[str, Verdict] = {}
+
+    def stalled() -> bool:
+        return clock.monotonic() - progress[max(progress)] > limits.stall
 
     def settled() -> bool:
         listed = api.items(object_path("pods", "", namespace))
+        progress.setdefault(sum(map(_stages_passed, listed)), clock.monotonic())
         ready = [pod for pod in listed if pod_condition(pod).ready]
         found["pods"] = [
             {**pods.summary(pod), "address": address["ip"]}
@@ -119,20 +137,28 @@ def _wait(api: ApiClient, found: Started, wanted: Sequence[str], timeout: float)
         found["clients"] = [pods.summary(pod) for pod in ready if pod["metadata"]["labels"][LABEL] == CLIENT]
         complete = {pod["node"] for pod in found["pods"]} & {pod["node"] for pod in found["clients"]}
         waiting = [name for name in wanted if name not in complete]
-        events = api.items(object_path("events", "", namespace)) if waiting else []
         verdicts.clear()
-        verdicts.update(judge(waiting, listed, events, timeout))
         # An error may pass, such as a ServiceAccount that does not exist yet.
         long_enough = clock.monotonic() - began > ERROR_SECONDS
-        # This is longer than an election of a new controller manager or scheduler.
-        overdue = clock.monotonic() - began > ACCEPT_SHARE * timeout
-        idle = overdue and not any(pod["spec"].get("nodeName") for pod in listed)
-        return not waiting or idle or (long_enough and all(verdict["error"] for verdict in verdicts.values()))
+        gives_up = bool(limits.stall) and stalled()
+        if not waiting or not (long_enough or gives_up):
+            return not waiting
+        verdicts.update(judge(waiting, listed, api.items(object_path("events", "", namespace))))
+        return all(seen["error"] or (gives_up and seen["reason"] != IS_PULLING) for seen in verdicts.values())
 
-    verdicts: dict[str, Verdict] = {}
-    clock.until(settled, timeout, pods.POLL_SECONDS * (1 + len(wanted) // 100))
+    clock.until(settled, limits.timeout, pods.POLL_SECONDS * (1 + len(wanted) // 100))
     for name, verdict in verdicts.items():
-        found["without_pods"]["failed" if verdict["fault"] else "untested"][name] = sample.short(verdict["reason"])
+        if not (verdict["error"] or verdict["reason"] == IS_PULLING or stalled()):
+            found["without_pods"]["untested"][name] = f"the pods were still starting after {limits.timeout:.0f} s"
+        else:
+            found["without_pods"]["failed" if verdict["fault"] else "untested"][name] = sample.short(verdict["reason"])
+
+
+def _stages_passed(pod: Item) -> int:
+    """A pod is created, scheduled, accepted by its kubelet, given an address, and ready. A restart is no progress."""
+    status = pod["status"]
+    stages = (pod["spec"].get("nodeName"), status.get("startTime"), status.get("podIP"), pod_condition(pod).ready)
+    return 1 + sum(map(bool, stages))
 
 
 class Verdict(TypedDict):
@@ -143,7 +169,7 @@ class Verdict(TypedDict):
     error: bool
 
 
-def judge(nodes: Iterable[str], listed: Iterable[Item], events: Sequence[Item], timeout: float) -> dict[str, Verdict]:
+def judge(nodes: Iterable[str], listed: Iterable[Item], events: Sequence[Item]) -> dict[str, Verdict]:
     """Tell the faults of a cluster from its policies, its limits and a missing image (pure)."""
     unready = {_node_of(pod): pod for pod in listed if not pod_condition(pod).ready}
     by_pod: dict[str, list[Item]] = {}
@@ -154,7 +180,7 @@ def judge(nodes: Iterable[str], listed: Iterable[Item], events: Sequence[Item], 
     verdicts: dict[str, Verdict] = {}
     for name in nodes:
         if pod := unready.get(name):
-            verdicts[name] = _verdict(pod, by_pod.get(pod["metadata"]["name"], ()), can_pull, timeout)
+            verdicts[name] = _verdict(pod, by_pod.get(pod["metadata"]["name"], ()), can_pull)
         elif forbidden:
             verdicts[name] = {"reason": f"the test pods are forbidden: {forbidden[-1]}", "fault": False, "error": True}
         else:
@@ -162,7 +188,7 @@ def judge(nodes: Iterable[str], listed: Iterable[Item], events: Sequence[Item], 
     return verdicts
 
 
-def _verdict(pod: Item, events: Sequence[Item], can_pull: bool, timeout: float) -> Verdict:
+def _verdict(pod: Item, events: Sequence[Item], can_pull: bool) -> Verdict:
     """can_pull: another node has just pulled the image."""
     reasons = {event.get("reason") for event in events}
     warnings = [event["message"] for event in events if event.get("type") == "Warning"]
@@ -174,10 +200,9 @@ def _verdict(pod: Item, events: Sequence[Item], can_pull: bool, timeout: float) 
     if pulls := list(filter(_IMAGE.search, own)):
         return {"reason": f"the image is not available: {max(pulls, key=len)}", "fault": can_pull, "error": True}
     if "startTime" not in pod["status"] and reasons <= {"Scheduled"}:
-        late = sample.age(pod["metadata"].get("creationTimestamp")) > ACCEPT_SHARE * timeout
-        return {"reason": "the kubelet has not accepted the pod", "fault": True, "error": late}
+        return {"reason": "the kubelet has not accepted the pod", "fault": True, "error": False}
     if PULLING in reasons and PULLED not in reasons:
-        return {"reason": "the image is still being pulled", "fault": False, "error": False}
+        return {"reason": IS_PULLING, "fault": False, "error": False}
     if warnings:
         # A busy node fails the first readiness probes.
         return {"reason": warnings[-1], "fault": True, "error": not warnings[-1].startswith("Readiness probe")}

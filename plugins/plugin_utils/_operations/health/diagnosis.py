@@ -35,13 +35,15 @@ if TYPE_CHECKING:
     from ....module_utils._core.node_model import Kubernetes
 
 OWN_PREFIX = "diagnose_cluster_"
+# Somebody is waiting for the result. With the evidence before it, a stall is longer than an election of a new leader.
+POD_LIMITS = {"timeout": 30, "stall": 12}
 INLINE_VARIABLES = "Add this run's -e options to these commands. They are not repeated, because they can be secret."
 
 
 class Tested(TypedDict):
-    """unexplained: test pods have failed, and the evidence from before their start does not say why."""
+    """unexplained: the hosts whose test pods have failed, if the evidence from before their start does not say why."""
 
-    unexplained: bool
+    unexplained: list[str]
 
 
 class Substitute(TypedDict):
@@ -69,9 +71,14 @@ def evidence(host: Host, *, collected: PerHost = NO_RESULTS) -> dict[str, Any]:
         "peers": list(_peers(host)),
         "reference_time": clock.now().timestamp(),
         "endpoint": str(host.get("kubeops_endpoint") or ""),
+        "watch": not _watch_has_lasted(collected[host.name]),
         "earlier": [f"https://{bracket(node['address'])}:{host.setting('kubeops_api_port')}" for node in earlier],
         **({"group": group(host)} if group(host) else {}),
     }
+
+
+def _watch_has_lasted(answer: Result) -> bool:
+    return _observed(answer).get("cut_watch") == ""
 
 
 def substitute(host: Host, *, collected: PerHost) -> Substitute:
@@ -104,9 +111,12 @@ def _peers(host: Host) -> Iterator[dict[str, Any]]:
 
 
 def start_pods(
-    control_planes: ControlPlanes, host: Host, options: Mapping[str, Any], *, collected: PerHost
+    control_planes: ControlPlanes, host: Host, options: Mapping[str, Any], *, collected: PerHost, started: PerHost
 ) -> dict[str, Any]:
-    """Start the test pods through an API server that has worked a moment ago, so that nothing waits for the others."""
+    """Start the test pods through an API server that has worked a moment ago, so that nothing waits for the others.
+
+    options: after_outage; and again, if the pods of started are still there.
+    """
     working = (name for name in host.group("control_plane") if "nodes" in _api(collected[name]))
     api_host = next(working, "")
     skipped = "" if api_host else "no control plane node of this run has an API server that works"
@@ -115,7 +125,13 @@ def start_pods(
     # A Node stays Ready for most of a minute after its kubelet has stopped.
     down = [name for name in host["ansible_play_hosts"] if not _runs_pods(host, name, collected[name])]
     down += cilium.without_new_pods(gathered(host, collected, NO_RESULTS))
-    return pod_test.start(control_planes, host, {**options, "without": down}, skipped=skipped, api_host=api_host)
+    given = {
+        **options,
+        "without": down,
+        "limits": POD_LIMITS,
+        "earlier": started[host.name] if options["again"] else {},
+    }
+    return pod_test.start(control_planes, host, given, skipped=skipped, api_host=api_host)
 
 
 def _obstacle(host: Host, collected: PerHost) -> str:
@@ -138,10 +154,10 @@ def _obstacle(host: Host, collected: PerHost) -> str:
 
 
 def after_test(host: Host, *, started: Result, collected: PerHost, probed: PerHost) -> Tested:
-    """Whether the hosts may have logged something new."""
+    """The hosts that may have logged something new."""
     failed = (started.get("without_pods") or {}).get("failed")
     causes = rank.ranked(gathered(host, collected, probed)) if failed else ()
-    return {"unexplained": any(cause.kind == f"test.{located.START}" for cause in causes)}
+    return {"unexplained": [name for cause in causes if cause.kind == f"test.{located.START}" for name in cause.hosts]}
 
 
 def _runs_pods(host: Host, name: str, answer: Result) -> bool:

@@ -25,8 +25,7 @@ MODULE = f"{COLLECTION}verify_pods"
 START_SECONDS = 60
 # All nodes share SETTLE_SECONDS, and each gets at least this.
 MIN_SECONDS = 5
-# A kubelet has the same back-off as kube-proxy, in which it sees no new pod. Its share of this time (unlocked.py) must
-# be longer.
+# A kubelet has the same back-off as kube-proxy, in which it sees no new pod.
 AFTER_OUTAGE_SECONDS = 180
 SHOWN = 5
 DIAGNOSE = "do not repeat this playbook. Run diagnose_cluster, which finds the cause"
@@ -37,17 +36,23 @@ def start(
 ) -> dict[str, Any]:
     """The result of verify_pods, or not_tested with the reason.
 
-    given: may have the hosts to leave out, as without; and after_outage, if the API was just down.
+    given: may have the hosts to leave out, as without; after_outage, if the API was just down; limits, which are
+    options of verify_pods; and earlier, a result whose pods are still there.
     api_host: the control plane node to use, if known.
     """
     if host["cluster_verify_depth"] == "quick":
         skipped = "cluster_verify_depth is quick"
+    without, earlier = set(given.get("without", ())), given.get("earlier", {})
+    nodes = cluster.nodes(host, cluster.linux(host, [name for name in cluster.in_run(host) if name not in without]))
+    names = {node["name"] for node in nodes}
+    options = {"state": "started", "nodes": nodes, "image": host["cluster_verify_image"], "timeout": START_SECONDS}
+    options.update({"timeout": AFTER_OUTAGE_SECONDS} if given.get("after_outage") else given.get("limits", {}))
+    if not skipped and earlier.get("control_plane") == api_host and _running(earlier) >= names:
+        options["namespace"] = earlier["namespace"]
+    else:
+        remove(control_planes, host, {}, started=earlier)
     if skipped or control_planes.check_mode:
         return {"not_tested": skipped or "--check starts no pods"}
-    without = set(given.get("without", ()))
-    nodes = cluster.nodes(host, cluster.linux(host, [name for name in cluster.in_run(host) if name not in without]))
-    timeout = AFTER_OUTAGE_SECONDS if given.get("after_outage") else START_SECONDS
-    options = {"state": "started", "nodes": nodes, "image": host["cluster_verify_image"], "timeout": timeout}
     if api_host:
         result = control_planes.run_on(api_host, MODULE, options)
     else:
@@ -56,6 +61,11 @@ def start(
         return {"not_tested": " ".join(str(result.get("msg")).split())}
     kept = ("namespace", "pods", "clients", "services", "targets", "without_pods")
     return {"control_plane": api_host, "time": clock.now().timestamp(), **{name: result[name] for name in kept}}
+
+
+def _running(started: Result) -> set[str]:
+    """The nodes with both pods."""
+    return {pod["node"] for pod in started["pods"]} & {pod["node"] for pod in started["clients"]}
 
 
 def remove(control_planes: ControlPlanes, _host: Host, _options: Mapping[str, Any], *, started: Result) -> Result:
@@ -95,7 +105,7 @@ def outcome(host: Host, started: Result, probes: Mapping[str, Any]) -> PodTest:
     """What the rules need. probes: those of each host that has tried any."""
     if "namespace" not in started:
         return PodTest(skipped=started.get("not_tested", ""))
-    running = {pod["node"] for pod in started["pods"]} & {pod["node"] for pod in started["clients"]}
+    running = _running(started)
     from_pods = [name for name, own in probes.items() if any(probe["source"] != NODE for probe in own)]
     tested = running & {node["name"] for node in cluster_nodes(from_pods, host.hostvars)}
     # Such as a sandbox with its own kernel.

@@ -4,10 +4,12 @@
 from __future__ import annotations
 
 from typing import Any
+from unittest.mock import Mock
 
+import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import paths
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create import protection
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.health import diagnosis, repair
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.health import diagnosis, pod_test, repair
 
 from tests.role_variables import host
 
@@ -71,3 +73,27 @@ def test_another_node_reads_the_cluster_if_only_the_first_api_server_responds() 
     assert diagnosis.substitute(second, collected={**silent, "cp1": answer(nodes={}, whole=True)["cp1"]}) == {
         "host": ""
     }
+
+
+@pytest.mark.parametrize(("seen", "again"), [("", False), (None, True), ("a watch has ended after 2 s", True)])
+def test_a_watch_that_has_lasted_is_not_tested_again(seen: str | None, again: bool) -> None:
+    collected = {"cp1": {"evidence": {"cut_watch": seen}}}
+    assert diagnosis.evidence(host("diagnose_cluster"), collected=collected)["watch"] is again
+
+
+@pytest.mark.parametrize(
+    ("running", "api_host", "calls"),
+    [
+        (["cp1"], "cp1", [("started", "old")]),
+        ([], "cp1", [("absent", "old"), ("started", None)]),
+        (["cp1"], "cp2", [("absent", "old"), ("started", None)]),
+        (["cp1"], "", [("absent", "old")]),
+    ],
+)
+def test_a_second_look_keeps_only_test_pods_that_run(running: list[str], api_host: str, calls: list[Any]) -> None:
+    pods = [{"node": name} for name in running]
+    earlier = {"control_plane": "cp1", "namespace": "old", "pods": pods, "clients": pods}
+    nodes = Mock(check_mode=False, **{"run_on.return_value": {"failed": True}})
+    given = host("cluster_verify", ansible_play_hosts=["cp1"], ansible_play_hosts_all=["cp1"])
+    pod_test.start(nodes, given, {"earlier": earlier}, skipped="" if api_host else "no API", api_host=api_host)
+    assert [(call.args[2]["state"], call.args[2].get("namespace")) for call in nodes.run_on.call_args_list] == calls

@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Which differences are causes, and where their repair takes files from."""
 
+from datetime import datetime, timezone
 from graphlib import TopologicalSorter
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.repair import model
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.repair.model import Difference
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis import differences, effects
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis import booting, differences, effects
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.model import Cause, Evidence, Node
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.remedy import REPAIR, Fix
 
@@ -113,6 +114,16 @@ def test_only_the_node_with_the_odd_token_key_is_repaired():
         assert [one.path for one in case(odd, node("cp2"), *others).differences] == [SA_KEY]
         assert case(node("cp2"), odd, *others).differences == []
     assert case(node("cp1", token_keys=["new", "key"]), node("cp2"), node("cp3")).differences == []
+
+
+@pytest.mark.parametrize("rejected", [False, True])
+def test_a_changed_file_is_inspected_again_only_if_its_symptom_is_one_probe(rejected):
+    odd = node("cp1", failing=[model.API_SERVER], sums={SA: "new", SA_KEY: "new"}, token_keys=["new"])
+    failures = [{"issuer": other, "server": "cp1", "error": "invalid"} for other in ("cp2", "cp3") if rejected]
+    ready = {"ready": True, "reason": "", "pressures": [], "taints": [], "unschedulable": False, "addresses": []}
+    cluster = {"nodes": dict.fromkeys(("cp1", "cp2", "cp3"), ready), "job": {"tokens": {"failures": failures}}}
+    seen = Evidence([odd, node("cp2"), node("cp3")], cluster)
+    assert bool(booting.wait(seen, datetime(2026, 1, 1, tzinfo=timezone.utc), "")) is not rejected
 
 
 def test_a_binary_comes_only_from_a_node_with_the_same_version():

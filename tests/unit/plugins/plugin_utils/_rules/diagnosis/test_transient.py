@@ -32,6 +32,18 @@ def test_wait(uptime, notes, deadline, expected):
     assert booting.wait(seen, datetime.fromisoformat(NOW), deadline).get("waits_until") == expected
 
 
+@pytest.mark.parametrize(
+    ("pods", "blocks", "waits"),
+    [([], "policy", False), ([], "default", True), (["policy-1: ContainerCreating"], "policy", True)],
+)
+def test_after_a_boot_only_a_webhook_that_blocks_its_own_pods_is_final(pods, blocks, waits):
+    backend = {"name": "policy/a", "exists": True, "serving": False, "pods": pods, "stopped": "", "failure": ""}
+    hook = {"kind": "validatingwebhookconfiguration", "configuration": "a", "name": "a", "timeout": 10, "error": ""}
+    hook |= {"resources": ["pods"], "service": "policy/a", "backend": backend, "blocks": [f"new pods in {blocks}"]}
+    seen = Evidence([Node("e1", "e1", member=False, observed={"uptime": 30})], {"webhooks": [hook]}, partial=True)
+    assert ("waits_until" in booting.wait(seen, datetime.fromisoformat(NOW), "")) is waits
+
+
 def test_a_stopped_cluster_only_needs_a_start():
     observed = {"uptime": 5, "held": ["kubelet"], "etcd": {"members": [], "error": "connection refused"}}
     seen = Evidence([Node("cp1", "cp1", control_plane=True, observed=observed)])
