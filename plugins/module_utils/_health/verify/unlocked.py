@@ -119,10 +119,12 @@ def _create(api: ApiClient, namespace: str, image: str, only: Sequence[str], lif
 def _wait(api: ApiClient, found: Started, wanted: Sequence[str], limits: Limits) -> None:
     began, namespace = clock.monotonic(), found["namespace"]
     progress: dict[int, float] = {}
+    pulls: dict[int, float] = {0: began}
     verdicts: dict[str, Verdict] = {}
 
     def stalled() -> bool:
-        return clock.monotonic() - progress[max(progress)] > limits.stall
+        """progress, pulls: when each number of passed stages, and of finished pulls, was first seen."""
+        return clock.monotonic() - max(progress[max(progress)], pulls[max(pulls)]) > limits.stall
 
     def settled() -> bool:
         listed = api.items(object_path("pods", "", namespace))
@@ -140,15 +142,17 @@ def _wait(api: ApiClient, found: Started, wanted: Sequence[str], limits: Limits)
         verdicts.clear()
         # An error may pass, such as a ServiceAccount that does not exist yet.
         long_enough = clock.monotonic() - began > ERROR_SECONDS
-        gives_up = bool(limits.stall) and stalled()
-        if not waiting or not (long_enough or gives_up):
+        if not waiting or not (long_enough or (limits.stall and stalled())):
             return not waiting
-        verdicts.update(judge(waiting, listed, api.items(object_path("events", "", namespace))))
+        events = api.items(object_path("events", "", namespace))
+        pulls.setdefault(sum(map(_has_pulled, events)), clock.monotonic())
+        verdicts.update(judge(waiting, listed, events))
+        gives_up = bool(limits.stall) and stalled()
         return all(seen["error"] or (gives_up and seen["reason"] != IS_PULLING) for seen in verdicts.values())
 
     clock.until(settled, limits.timeout, pods.POLL_SECONDS * (1 + len(wanted) // 100))
     for name, verdict in verdicts.items():
-        if not (verdict["error"] or verdict["reason"] == IS_PULLING or stalled()):
+        if limits.stall and not (verdict["error"] or verdict["reason"] == IS_PULLING or stalled()):
             found["without_pods"]["untested"][name] = f"the pods were still starting after {limits.timeout:.0f} s"
         else:
             found["without_pods"]["failed" if verdict["fault"] else "untested"][name] = sample.short(verdict["reason"])
@@ -159,6 +163,11 @@ def _stages_passed(pod: Item) -> int:
     status = pod["status"]
     stages = (pod["spec"].get("nodeName"), status.get("startTime"), status.get("podIP"), pod_condition(pod).ready)
     return 1 + sum(map(bool, stages))
+
+
+def _has_pulled(event: Item) -> bool:
+    """An image that is already present has the same reason."""
+    return bool(event.get("reason") == PULLED and event["message"].startswith("Successfully"))
 
 
 class Verdict(TypedDict):
@@ -176,7 +185,7 @@ def judge(nodes: Iterable[str], listed: Iterable[Item], events: Sequence[Item]) 
     for event in events:
         by_pod.setdefault(event["involvedObject"]["name"], []).append(event)
     forbidden = [event["message"] for event in events if event.get("reason") == FORBIDDEN]
-    can_pull = any(pull.get("reason") == PULLED and pull["message"].startswith("Successfully") for pull in events)
+    can_pull = any(map(_has_pulled, events))
     verdicts: dict[str, Verdict] = {}
     for name in nodes:
         if pod := unready.get(name):

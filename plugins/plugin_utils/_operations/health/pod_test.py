@@ -47,7 +47,7 @@ def start(
     names = {node["name"] for node in nodes}
     options = {"state": "started", "nodes": nodes, "image": host["cluster_verify_image"], "timeout": START_SECONDS}
     options.update({"timeout": AFTER_OUTAGE_SECONDS} if given.get("after_outage") else given.get("limits", {}))
-    if not skipped and earlier.get("control_plane") == api_host and _running(earlier) >= names:
+    if not skipped and earlier.get("control_plane") == api_host and _running(earlier) == names:
         options["namespace"] = earlier["namespace"]
     else:
         remove(control_planes, host, {}, started=earlier)

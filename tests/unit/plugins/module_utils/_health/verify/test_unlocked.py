@@ -9,6 +9,7 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.verify import pods, unlocked
+from ansible_collections.kubeops.cluster.plugins.module_utils._health.verify.model import pod_condition
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.health import diagnosis
 
 PULL = 'Failed to pull image "agnhost:2.53": dial tcp: lookup registry.k8s.io'
@@ -65,6 +66,7 @@ def waited(monkeypatch: pytest.MonkeyPatch, limits: Any, pods_at: Any, events: l
 
 
 DIAGNOSIS = unlocked.Limits(**diagnosis.POD_LIMITS)
+NOT_READY = f"the pod is not ready: {pod_condition(pod(True)).reason}"
 SANDBOX = event("FailedCreatePodSandBox", "no addresses")
 
 
@@ -72,6 +74,8 @@ SANDBOX = event("FailedCreatePodSandBox", "no addresses")
     ("limits", "events", "seconds", "verdict"),
     [
         (DIAGNOSIS, [], 12.5, {"failed": "the kubelet has not accepted the pod"}),
+        (DIAGNOSIS, [event("Pulling"), event("Pulled", "Successfully pulled")], 25, {"failed": NOT_READY}),
+        (DIAGNOSIS, [event("Pulled", "already present")], 12.5, {"failed": NOT_READY}),
         (DIAGNOSIS, [event("Pulling")], 30, {"untested": "the image is still being pulled"}),
         (unlocked.Limits(180), [], 180, {"failed": "the kubelet has not accepted the pod"}),
         (unlocked.Limits(180), [SANDBOX], 15.5, {"failed": "no addresses"}),

@@ -86,6 +86,7 @@ def test_a_watch_that_has_lasted_is_not_tested_again(seen: str | None, again: bo
     [
         (["cp1"], "cp1", [("started", "old")]),
         ([], "cp1", [("absent", "old"), ("started", None)]),
+        (["cp1", "w1"], "cp1", [("absent", "old"), ("started", None)]),
         (["cp1"], "cp2", [("absent", "old"), ("started", None)]),
         (["cp1"], "", [("absent", "old")]),
     ],
