@@ -108,6 +108,7 @@ def take(lock, holder, observed_at=None):
 cluster_lock.ClusterLock.take = take
 cluster_lock.ClusterLock.release = lambda lock: note("cluster_lock", "controller", {"state": "released"})
 control_plane.ControlPlanes.run_on = lambda _, host, module, options, **__: note(module.split(".")[-1], host, options)
+control_plane.ControlPlanes.reaches = lambda _, host: host not in json.load(open("answers"))["away"]
 
 class ActionModule(real.ActionModule):
     pass

@@ -134,8 +134,8 @@ minor_changes:
   - Output - every playbook ends with its warnings, and its result or the reason why it failed.
   - Output - each run that holds the cluster lock leaves a record of who changed what. ``check_cluster`` and the report
     show the last ones, and a refused run shows who holds the lock.
-  - Upgrades - upgrades and patches skip workers that have not been Ready for five minutes, and a later run catches them
-    up. So does a migration that has begun. All three print their progress and the time left.
+  - Upgrades - upgrades, patches and migrations skip workers that have not been Ready for five minutes, or that die
+    before their turn, and a later run catches them up. All three print their progress and the time left.
   - Upgrades - ``upgrade_cluster`` ends with a backup, and updates ``control_plane_kubeconfig_dest``.
   - Versions - Kubernetes 1.37 is supported. Preflight warns that 1.38 is untested.
   - Versions - ``kubeops_version`` may be a minor version, such as ``"1.37"``. New clusters and upgrades then get the

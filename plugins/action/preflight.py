@@ -507,8 +507,7 @@ def read_manifest(directory: str) -> dict[str, Any] | str:
 def observe(variables: Mapping[str, Any], inventory: Inventory, around: Surroundings, reachability: str) -> Observed:
     """Facts of this play's reachable hosts. Older facts from a fact cache are ignored."""
     # A migration goes on without workers that are down, as if --limit had left them out.
-    down = variables.get(observed.DOWN, {}).get("hosts", ()) if variables.get("__migrate_cluster_runs") else ()
-    ended = {*down} - {*variables["ansible_play_hosts"]}
+    ended = observed.down(variables) if variables.get("__migrate_cluster_runs") else ()
     play = [host for host in variables["ansible_play_hosts_all"] if host in inventory.hosts and host not in ended]
     answered = [host for host in play if host in variables["ansible_play_hosts"]]
     seen = {host: observed.raw(variables["hostvars"], host) for host in answered}

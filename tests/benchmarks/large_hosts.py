@@ -67,7 +67,7 @@ def rolling(name: str, hop: Mapping[str, str], batches: Batches) -> Scene:
         "upgrade_plan": plan,
         "patch_facts": {"packages": [], "reboot": []},
     }
-    return Scene([play("control_plane:workers", role(name))], "Drain the node", "node_drain", answers)
+    return Scene([play("control_plane:workers", role(name))], "Begin a batch", "node_drain", answers)
 
 
 def runtime_restarts(batches: Batches) -> Scene:

@@ -41,7 +41,7 @@ def cluster(make_cluster: Callable[[str, str, str], Cluster], version: str) -> I
     made.kubectl("cp1", "expose deployment web --port=8080")
     made.kubectl("cp1", "rollout status deployment web --timeout=120s")
     made.kubectl("cp1", f"uncordon {others}")
-    while not has_been_down(made):
+    while not has_been_down(made, DEAD):
         time.sleep(5)
     quiet.wait()
     yield made
@@ -49,8 +49,8 @@ def cluster(make_cluster: Callable[[str, str, str], Cluster], version: str) -> I
         made.remove()
 
 
-def has_been_down(cluster: Cluster) -> bool:
-    conditions = json.loads(cluster.kubectl("cp1", f"get node {DEAD} -o json"))["status"]["conditions"]
+def has_been_down(cluster: Cluster, name: str) -> bool:
+    conditions = json.loads(cluster.kubectl("cp1", f"get node {name} -o json"))["status"]["conditions"]
     ready = next(condition for condition in conditions if condition["type"] == "Ready")
     since = datetime.fromisoformat(ready["lastTransitionTime"])
     return ready["status"] != "True" and datetime.now(timezone.utc) - since > COUNTS_AS_DOWN

@@ -8,7 +8,7 @@ https://kubernetes.io/docs/tasks/manage-daemon/update-daemon-set/
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
 from urllib.parse import quote
@@ -91,6 +91,25 @@ class DaemonSet:
                 seen=f"{api_object.unready_reason(pod)}{self.log(pod)}" if pod else "no pod was scheduled",
             )
         return pod
+
+    def advance(self, item: Object, down: Collection[str], at_once: int) -> bool:
+        """Help a rolling update on, and return whether it is complete on all nodes that are not down.
+
+        A pod on such a node counts as unavailable, which stalls the controller (rollingUpdate in
+        pkg/controller/daemon/update.go). at_once: how many pods may restart together, once a new one is ready.
+        """
+        if not _observed(item):
+            return False
+        revision, found = self.revision(), self._owned(item, object_path("pods", "", self.namespace))
+        away = {pod["spec"].get("nodeName") for pod in found} & {*down}
+        pods = [pod for pod in found if pod["spec"].get("nodeName") not in away]
+        pods = [pod for pod in pods if not pod["metadata"].get("deletionTimestamp")]
+        ready = sum(api_object.is_ready(pod) for pod in pods if revision_of(pod) == revision)
+        outdated = [pod["metadata"]["name"] for pod in pods if revision_of(pod) != revision]
+        starting = item["status"]["desiredNumberScheduled"] - len(away) - ready - len(outdated)
+        for name in outdated[: max(0, (at_once if ready else min(len(away), 1)) - max(0, starting))]:
+            self.api.delete(object_path("pods", name, self.namespace))
+        return not outdated and starting <= 0
 
     def log(self, pod: Object) -> str:
         """The last lines of a container that has exited, as an addition to a message; empty without one."""

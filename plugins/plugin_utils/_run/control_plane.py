@@ -129,6 +129,15 @@ class ControlPlanes:
             raise KubeopsError(f"a command failed on {host}", seen=(done["stderr"] or done["stdout"]).strip())
         return str(done["stdout"])
 
+    def reaches(self, host: str) -> bool:
+        """Whether Ansible can connect to a Linux host."""
+        try:
+            with delegation.connected(self._action, self._vars, host) as other:
+                other.shell("true")
+        except AnsibleConnectionFailure:
+            return False
+        return True
+
     def fetch(self, host: str, source: str, target: str) -> None:
         """Copy a file that the login user can read from one host. Raises KubeopsError if that fails."""
         try:

@@ -29,8 +29,8 @@ if TYPE_CHECKING:
 
 ROLES = Path(__file__).parents[3] / "roles"
 # Not templated here. Ansible templates other hosts' variables on access; templating all of them would be slow, and
-# would fail if any is invalid. The others contain no templates; preflight's results have an entry for every host.
-AS_THEY_ARE = ("hostvars", "groups", "ansible_facts", observed.INVENTORY, observed.LIVE)
+# would fail if any is invalid. The others contain no templates; these results have an entry for every host.
+AS_THEY_ARE = ("hostvars", "groups", "ansible_facts", observed.INVENTORY, observed.LIVE, observed.PLAN)
 # Hosts that this play removes from the cluster. They stay in the inventory until the user deletes them.
 LEAVING = "kubeops_leaving"
 WINDOWS = "windows_workers"

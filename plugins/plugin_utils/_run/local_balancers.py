@@ -94,7 +94,7 @@ class LocalBalancers:
 
     def _call(self, names: Sequence[str], **options: Any) -> Results:
         """Skips the workers that the run leaves out because they are down: each would cost a connection timeout."""
-        down = {*(self.host.get(observed.DOWN) or {}).get("hosts", ())} - {*self.host.get("ansible_play_hosts", ())}
+        down = observed.down(self.host.variables)
         due = [name for name in names if name not in down]
         return call_each(self.host, due, lambda name: self.nodes.run_on(name, MODULE, options))
 

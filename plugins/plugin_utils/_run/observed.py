@@ -25,6 +25,10 @@ FIRST_PROBE = "__inventory_probe"
 NODES = "__registered_nodes"
 # The workers that an upgrade, patch or migration has found to be down.
 DOWN = "__plan_upgrade_down"
+# Its last check of the nodes, which has the workers that have died since.
+READINESS = "__rolling_update_readiness"
+# Its latest plan.
+PLAN = "plan_upgrade_result"
 # The result of cni_bridge on each existing node in add_nodes.
 ROUTES = "__cni_routes"
 # What a diagnosis has found on a host.
@@ -49,6 +53,17 @@ def live(task_vars: Mapping[str, Any]) -> LiveSettings:
     """The result of the module live_settings; empty if the run has not read them."""
     found: LiveSettings | None = task_vars.get(LIVE)
     return found or {}
+
+
+def dead(task_vars: Mapping[str, Any]) -> list[str]:
+    """The workers that have died during an upgrade, patch or migration. Each stays in the play until its turn."""
+    return list((task_vars.get(READINESS) or {}).get("dead") or ())
+
+
+def down(task_vars: Mapping[str, Any]) -> list[str]:
+    """All workers that such a run goes on without. A migration keeps those that are not Ready, but reachable."""
+    found = (task_vars.get(DOWN) or {}).get("hosts", ())
+    return [*(name for name in found if name not in task_vars["ansible_play_hosts"]), *dead(task_vars)]
 
 
 def node(facts: Mapping[str, Any] | None) -> NodeFacts:

@@ -38,7 +38,7 @@
     unpin_etcd: "{{ __plan_upgrade_options.unpin_etcd }}"
     trial: "{{ __plan_upgrade_options.trial }}"
     fail: false
-    down: "{{ __plan_upgrade_down.hosts | default([]) }}"
+    down: "{{ __plan_upgrade_down.hosts | default([]) + __rolling_update_readiness.dead | default([]) }}"
     workers: "{{ plan_upgrade_workers }}"
     workers_at_once: "{{ __plan_upgrade_workers_at_once }}"
     max_unavailable: "{{ __plan_upgrade_max_unavailable }}"

@@ -7,7 +7,7 @@
     cluster_error: "{{ __plan_upgrade_seen.msg | default('', true) }}"
     work: "{{ __plan_upgrade_work.work }}"
     migration: "{{ __plan_upgrade_work.migration | default(omit) }}"
-    down: "{{ __plan_upgrade_down.hosts | default([]) }}"
+    down: "{{ __plan_upgrade_down.hosts | default([]) + __rolling_update_readiness.dead | default([]) }}"
     workers: "{{ plan_upgrade_workers }}"
     workers_at_once: "{{ __plan_upgrade_workers_at_once }}"
     max_unavailable: "{{ __plan_upgrade_max_unavailable }}"

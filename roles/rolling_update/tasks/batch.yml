@@ -12,13 +12,9 @@
       ansible.builtin.import_tasks: check_error_budget.yml
       when: upgrade_cluster_urls is truthy and __rolling_update_work is undefined
 
-    - name: Replace the node's static pods
-      ansible.builtin.include_role: {name: "{{ __rolling_update_role }}", tasks_from: "{{ __rolling_update_work }}"}
-      when: __rolling_update_work is defined and inventory_hostname in __rolling_update_batch
-
-    - name: Drain and change the nodes
-      ansible.builtin.include_tasks: node.yml
-      when: __rolling_update_work is undefined and inventory_hostname in __rolling_update_batch
+    - name: Change the nodes of the batch
+      ansible.builtin.include_tasks: "{{ 'node.yml' if __rolling_update_work is undefined else 'static_pods.yml' }}"
+      when: inventory_hostname in __rolling_update_batch and inventory_hostname not in __rolling_update_readiness.dead
 
     - name: Stop if too many requests failed
       ansible.builtin.import_tasks: check_error_budget.yml

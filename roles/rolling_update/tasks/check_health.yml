@@ -2,14 +2,15 @@
 ---
 # A node may fail after its turn, during the soak time or while others are changed.
 - name: Read the state of the nodes
-  kubeops.cluster.nodes_ready:
-    nodes: "{{ __rolling_update_options.nodes }}"
-  vars:
-    __rolling_update_options: "{{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:readiness') }}"
+  kubeops.cluster.node_step:
+    function: upgrade/dead_workers.py:readiness
+    inputs:
+      run: "{{ __rolling_update_run }}"
+      batch: "{{ __rolling_update_batch | default([]) }}"
+      all_or_none: "{{ __rolling_update_batch is undefined and __rolling_update_begins }}"
   run_once: true
   any_errors_fatal: true
   register: __rolling_update_readiness
-  when: __rolling_update_options | length > 0
 
 # In a block with `always`, ansible-core 2.16 lets other hosts go on after any_errors_fatal; a failed run_once stops all.
 - name: Stop if too many nodes have failed or are unavailable
@@ -31,8 +32,3 @@
     options: {progress: "{{ __rolling_update_next.progress }}"}
   run_once: true
   any_errors_fatal: true
-
-# Not all hosts take part in a batch, so turns.yml does this for batches.
-- name: Leave the rest to the next run if the maintenance window has ended
-  ansible.builtin.include_tasks: stop_at_window_end.yml
-  when: __rolling_update_next.closed | length > 0 and __rolling_update_batch is undefined

@@ -13,8 +13,8 @@
 #     turns.yml                  each of __rolling_update_static_pods on each control plane node, then their kubelets
 #     group.yml                  for each group of workers: turns.yml
 #       batch.yml                  for each turn, only on its hosts:
-#         check_health.yml           stop if too many nodes are broken
-#         node.yml                   drain, <change_node>, reboot, restart the kubelet, <test_node>, uncordon
+#         check_health.yml           leave out workers that have died, and stop if too many nodes are broken
+#         node.yml                   drain, <change_node>, reboot.yml, restart the kubelet, <test_node>, uncordon
 #         check_error_budget.yml     stop if too many requests to the API or to an application failed
 #     <finish>, verify the cluster, <clean_up>
 #   trial.yml                  instead of step.yml: <prepare_trial>, snapshot_etcd.yml, <start_trial>
@@ -62,7 +62,7 @@
     # The reason is stored in the Node, and is the same for all operations, so that each finds what another has left.
     - name: Uncordon nodes that an interrupted run left cordoned
       kubeops.cluster.node_drain:
-        batches: ["{{ __rolling_update_run.nodes }}"]
+        batches: ["{{ __rolling_update_run.hosts | list }}"]
         reason: upgrade_cluster
         state: schedulable
         wait_timeout: "{{ upgrade_cluster_wait_timeout }}"

@@ -2,6 +2,8 @@
 # On the nodes of one batch. A control plane node is in maintenance from begin to end.
 #
 # __rolling_update_resumes: an interrupted run has begun this node. There is no plan yet, and the node may be broken.
+#
+# Ansible starts a process for each task and host, even to skip the task. So a task that the whole batch skips is run_once.
 ---
 - name: Run the hook before_node
   ansible.builtin.include_tasks: "{{ upgrade_cluster_hooks.before_node }}"
@@ -12,41 +14,21 @@
     function: nodes/maintenance.py:begin
     inputs: {load_balancers: "{{ omit if __rolling_update_resumes else __rolling_update_run.load_balancers }}"}
   when: upgrade_cluster_group == 'control_plane'
+  run_once: "{{ upgrade_cluster_group != 'control_plane' }}"
 
 - name: Change the drained node
   block:
     - name: Drain the node
-      kubeops.cluster.node_drain:
-        batches: "{{ __rolling_update_options.batches }}"
-        beside: "{{ __rolling_update_options.beside }}"
-        reason: upgrade_cluster
-        timeout: "{{ upgrade_cluster_drain_timeout }}"
-        delete_empty_dir: "{{ upgrade_cluster_delete_empty_dir }}"
-        evict_unmanaged: "{{ upgrade_cluster_evict_unmanaged }}"
-        wait_for: "{{ upgrade_cluster_wait_for }}"
-        wait_timeout: "{{ upgrade_cluster_wait_timeout }}"
-      vars:
-        __rolling_update_options: >-
-          {{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:drain',
-                    batch=__rolling_update_batch) }}
-      when: upgrade_cluster_drain | bool
-
-    - name: Record the extended resources of a node that is not drained
-      kubeops.cluster.node_drain:
-        batches: "{{ __rolling_update_options.batches }}"
-        beside: "{{ __rolling_update_options.beside }}"
-        state: recorded
-      vars:
-        __rolling_update_options: >-
-          {{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:drain',
-                    batch=__rolling_update_batch) }}
-      when: not upgrade_cluster_drain | bool
+      kubeops.cluster.node_step:
+        function: upgrade/upgrade_steps.py:drain
+        inputs: {batch: "{{ __rolling_update_batch }}"}
 
     - name: Check again that the cluster can spare this node, since the drain may have taken minutes
       kubeops.cluster.node_step:
         function: nodes/maintenance.py:guard
         inputs: {load_balancers: "{{ omit if __rolling_update_resumes else __rolling_update_run.load_balancers }}"}
       when: upgrade_cluster_group == 'control_plane'
+      run_once: "{{ upgrade_cluster_group != 'control_plane' }}"
 
     - name: Upgrade the container runtime
       ansible.builtin.include_role:
@@ -61,6 +43,7 @@
     - name: Make the operation's changes
       ansible.builtin.include_role: {name: "{{ __rolling_update_role }}", tasks_from: change_node}
       when: "'change_node' in __rolling_update_stages"
+      run_once: "{{ 'change_node' not in __rolling_update_stages }}"
 
     - name: Install the newest packages
       kubeops.cluster.newest_packages:
@@ -82,56 +65,24 @@
       ansible.builtin.include_tasks: "{{ upgrade_cluster_hooks.drained_node }}"
       when: upgrade_cluster_hooks.drained_node is defined
 
-    - name: Start the new software on Linux
-      when: not __rolling_update_windows
-      block:
-        - name: Check whether the node needs a reboot
-          kubeops.cluster.patch_facts:
-            packages: false
-            reboot: "{{ __rolling_update_reboot_if_required | bool }}"
-          register: __rolling_update_pending
-          when: __rolling_update_reboot_if_required | bool or (__rolling_update_reboot | bool and __rolling_update_cilium)
+    - name: Reboot if that is wanted or required
+      ansible.builtin.include_tasks: reboot.yml
+      when: (__rolling_update_reboot | bool or __rolling_update_reboot_if_required | bool) and not __rolling_update_windows
 
-        - name: Refuse to boot a kernel on which Cilium exits
-          kubeops.cluster.role_plan:
-            function: upgrade/kernel.py:refuse_node
-            inputs: {pending: "{{ __rolling_update_pending }}", seen: {pod_networks: "{{ __rolling_update_networks }}"}}
-          when: __rolling_update_reboots and __rolling_update_cilium
-
-        - name: Hand over etcd leadership and the virtual address
-          kubeops.cluster.node_step:
-            function: nodes/maintenance.py:prepare_shutdown
-            inputs: {load_balancers: "{{ omit if __rolling_update_resumes else __rolling_update_run.load_balancers }}"}
-          register: __rolling_update_shutdown
-          when: __rolling_update_reboots and upgrade_cluster_group == 'control_plane'
-
-        - name: Hand over the virtual address of a worker that is also a load balancer
-          kubeops.cluster.virtual_address:
-          when:
-            - __rolling_update_reboots and upgrade_cluster_group != 'control_plane'
-            - >-
-              inventory_hostname in (groups['load_balancers'] | default([]) if __rolling_update_resumes
-                                     else __rolling_update_run.load_balancers)
-
-        - name: Reboot
-          ansible.builtin.reboot:
-            reboot_timeout: "{{ upgrade_cluster_reboot_timeout }}"
-          register: __rolling_update_rebooted
-          when: __rolling_update_reboots
-
-        - name: Restart the kubelet, and wait until the node is Ready
-          kubeops.cluster.kubelet_upgrade:
-            version: "{{ __rolling_update_version }}"
-            state: "{{ 'rebooted' if __rolling_update_rebooted.rebooted | default(false) else 'running' }}"
-          when: not __rolling_update_resumes
+    - name: Restart the kubelet, and wait until the node is Ready
+      kubeops.cluster.kubelet_upgrade:
+        version: "{{ __rolling_update_version }}"
+        state: "{{ 'rebooted' if __rolling_update_rebooted.rebooted | default(false) else 'running' }}"
+      when: not (__rolling_update_resumes or __rolling_update_windows)
 
     - name: Wait until the Windows node is Ready
       kubeops.cluster.nodes_ready:
         nodes: ["{{ __rolling_update_node }}"]
         timeout: 300
-      register: __rolling_update_readiness
-      failed_when: __rolling_update_readiness.not_ready | default({}) | length > 0
+      register: __rolling_update_ready
+      failed_when: __rolling_update_ready.not_ready | default({}) | length > 0
       when: __rolling_update_windows
+      run_once: "{{ __rolling_update_only_linux }}"
   rescue:
     - name: Record the failure
       kubeops.cluster.role_plan:
@@ -155,6 +106,7 @@
     function: nodes/maintenance.py:end
     inputs: {load_balancers: "{{ omit if __rolling_update_resumes else __rolling_update_run.load_balancers }}"}
   when: upgrade_cluster_group == 'control_plane'
+  run_once: "{{ upgrade_cluster_group != 'control_plane' }}"
 
 - name: Continue to measure API availability after a reboot
   kubeops.cluster.api_probe:
@@ -164,12 +116,14 @@
   when:
     - __rolling_update_rebooted.rebooted | default(false) and not __rolling_update_resumes
     - inventory_hostname == __rolling_update_run.probe_host
+  run_once: "{{ upgrade_cluster_group != 'control_plane' }}"
 
 - name: Test the changed node
   ansible.builtin.include_role: {name: "{{ __rolling_update_role }}", tasks_from: test_node}
   when:
     - "'test_node' in __rolling_update_stages"
     - not ansible_check_mode
+  run_once: "{{ 'test_node' not in __rolling_update_stages }}"
 
 - name: Uncordon the node
   kubeops.cluster.node_drain:

@@ -2,7 +2,10 @@
 # One step of the plan. In patch_nodes and migrate_cluster there is no new version, and upgrade_cluster_hop.to is empty.
 ---
 - name: Start only if all nodes are healthy
-  ansible.builtin.include_tasks: check_health.yml
+  ansible.builtin.import_tasks: check_health.yml
+
+- name: Act on the first check
+  ansible.builtin.import_tasks: after_check.yml
   vars:
     __rolling_update_hop_begun: false
 
@@ -45,21 +48,28 @@
   ansible.builtin.include_tasks: "{{ upgrade_cluster_hooks.before_hop }}"
   when: upgrade_cluster_hooks.before_hop is defined
 
-- name: Prepare all nodes
-  ansible.builtin.include_role: {name: "{{ __rolling_update_role }}", tasks_from: prepare}
-  when: "'prepare' in __rolling_update_stages"
+# This changes nothing that runs. The check that follows stops for a host that has failed, unless it is a dead worker.
+- name: Download to all nodes
+  any_errors_fatal: false
+  block:
+    - name: Prepare all nodes
+      ansible.builtin.include_role: {name: "{{ __rolling_update_role }}", tasks_from: prepare}
+      when: "'prepare' in __rolling_update_stages"
 
-- name: Download packages of the container runtime
-  ansible.builtin.include_role:
-    name: kubeops.cluster.container_runtime
-  vars:
-    container_runtime_allow_version_change: true
-    container_runtime_step: download
-    container_runtime_kubernetes_version: "{{ __rolling_update_version }}"
-  when: __rolling_update_runtime | bool and not __rolling_update_windows
+    - name: Download packages of the container runtime
+      ansible.builtin.include_role:
+        name: kubeops.cluster.container_runtime
+      vars:
+        container_runtime_allow_version_change: true
+        container_runtime_step: download
+        container_runtime_kubernetes_version: "{{ __rolling_update_version }}"
+      when: __rolling_update_runtime | bool and not __rolling_update_windows
 
 - name: Continue only if all nodes are healthy
   ansible.builtin.import_tasks: check_health.yml
+
+- name: Act on the check
+  ansible.builtin.import_tasks: after_check.yml
 
 - name: Take a snapshot of etcd
   ansible.builtin.include_tasks: snapshot_etcd.yml
@@ -126,7 +136,7 @@
 - name: Update the image of the DNS cache
   kubeops.cluster.node_step: {function: "create/dns.py:only_cache"}
   run_once: true
-  when: __rolling_update_done.all and not __rolling_update_run.down
+  when: __rolling_update_done.all and not (__rolling_update_run.down or __rolling_update_readiness.dead)
 
 - name: Rebalance the CoreDNS replicas
   kubeops.cluster.node_step: {function: "create/cluster.py:dns_after_drains"}

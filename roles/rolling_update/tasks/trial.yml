@@ -2,7 +2,10 @@
 # A step that drains no node, and undoes itself if it fails.
 ---
 - name: Start only if all nodes are healthy
-  ansible.builtin.include_tasks: check_health.yml
+  ansible.builtin.import_tasks: check_health.yml
+
+- name: Act on the first check
+  ansible.builtin.import_tasks: after_check.yml
   vars:
     __rolling_update_hop_begun: false
 

@@ -19,6 +19,5 @@
         loop_var: __rolling_update_batch
         label: "{{ __rolling_update_batch | first }}"
 
-- name: Leave the rest to the next run if the maintenance window has ended
-  ansible.builtin.include_tasks: stop_at_window_end.yml
-  when: __rolling_update_next.closed | length > 0
+- name: Act on the last check
+  ansible.builtin.import_tasks: after_check.yml

@@ -24,6 +24,7 @@ __rolling_update_reboots: >-
 __rolling_update_networks: "{{ __plan_upgrade_seen.cluster.pod_networks | default([]) }}"
 __rolling_update_cilium: "{{ 'Cilium' in __rolling_update_networks | map(attribute='name') }}"
 __rolling_update_windows: "{{ inventory_hostname in groups['windows_workers'] | default([]) }}"
+__rolling_update_only_linux: "{{ __rolling_update_batch | select('in', groups['windows_workers'] | default([])) | list | length == 0 }}"
 __rolling_update_node: "{{ kubeops_node_name | default(inventory_hostname | lower, true) }}"
 # Includes override these.
 __rolling_update_hop_begun: true

@@ -28,9 +28,7 @@
       when: __upgrade_cluster_sandbox is changed
 
     - name: Install the target kubeadm
-      ansible.builtin.include_tasks: install_binaries.yml
-      vars:
-        __upgrade_cluster_programs: [kubeadm]
+      ansible.builtin.import_tasks: install_kubeadm.yml
 
     - name: Update the kubelet's configuration
       kubeops.cluster.kubeadm_upgrade:
@@ -45,9 +43,24 @@
           {{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:kubeadm') }}
 
     - name: Install the target kubelet and kubectl
-      ansible.builtin.include_tasks: install_binaries.yml
+      ansible.builtin.import_tasks: install_binaries.yml
       vars:
         __upgrade_cluster_programs: [kubelet, kubectl]
+
+    # All are in place now, so this only reads them. repair_cluster compares the binaries with these checksums.
+    - name: Record the checksums of the new binaries
+      kubeops.cluster.bundle_install:
+        bundle: "{{ __upgrade_cluster_bundle }}"
+        bundle_on_node: "{{ kubeops_bundle_on_node | default('', true) }}"
+        kubernetes_version: "{{ upgrade_cluster_hop.to }}"
+        kinds: [binary]
+        bin_dir: "{{ __upgrade_cluster_options.bin_dir }}"
+        tools: "{{ __upgrade_cluster_options.tools | default(omit) }}"
+        cni_bin_dir: "{{ __upgrade_cluster_options.cni_bin_dir | default(omit) }}"
+        allow_version_change: true
+      vars:
+        __upgrade_cluster_options: "{{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:tools') }}"
+      when: __upgrade_cluster_from_bundle and not ansible_check_mode
 
 - name: Install the new software on Windows
   ansible.builtin.include_role:
@@ -58,9 +71,13 @@
     windows_worker_step: install
     windows_worker_allow_runtime_change: "{{ upgrade_cluster_runtime | bool }}"
   when: __upgrade_cluster_windows
+  run_once: "{{ __rolling_update_only_linux }}"
 
 # A node that is down uses up the one unavailable pod that the rollout of kube-proxy allows, so the rollout stalls
 # (rollingUpdate in pkg/controller/daemon/update.go). That includes a node that --limit leaves out.
 - name: Replace the node's outdated kube-proxy
   kubeops.cluster.node_step: {function: "upgrade/upgrade_steps.py:kube_proxy"}
-  when: __plan_upgrade_found.not_ready | default([]) | length > 0 and not __upgrade_cluster_windows
+  vars:
+    __upgrade_cluster_stalls: "{{ (__plan_upgrade_found.not_ready | default([]) + __rolling_update_readiness.dead) | length > 0 }}"
+  when: __upgrade_cluster_stalls and not __upgrade_cluster_windows
+  run_once: "{{ not __upgrade_cluster_stalls }}"

@@ -2,9 +2,7 @@
 # On one control plane node: its API server, and its other static pods.
 ---
 - name: Install the target kubeadm
-  ansible.builtin.include_tasks: install_binaries.yml
-  vars:
-    __upgrade_cluster_programs: [kubeadm]
+  ansible.builtin.import_tasks: install_kubeadm.yml
 
 - name: Check what kubeadm has to upgrade
   kubeops.cluster.kubeadm_upgrade:

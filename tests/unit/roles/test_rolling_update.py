@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 from typing import Any
 
@@ -13,6 +14,7 @@ from tests.rehearsal import REHEARSED, STAND_IN, Rehearsal, role
 
 from .test_upgrade_cluster_run import HOP, ORDER, PATCH_HOP, PLAN, course, planned
 
+DRAIN = "upgrade/upgrade_steps.py:drain"
 FACTS = {"ansible_facts": {"kubeops_upgrade": {"name": "cp1", "binaries": {"kubelet": "1.35.6", "kubeadm": "1.35.6"}}}}
 
 
@@ -54,6 +56,28 @@ def test_an_upgrade_never_connects_to_a_worker_that_is_down(tmp_path: Path) -> N
 
 
 @FULL_ONLY
+@pytest.mark.parametrize("downloads", [False, True], ids=["before its turn", "in a download"])
+def test_an_upgrade_goes_on_without_a_worker_that_dies(tmp_path: Path, downloads: bool) -> None:
+    """A hook lets w2 die, and w3 shares its batch."""
+    workers, answers_file = ["w1", "w2", "w3"], tmp_path / "answers"
+    answers = planned(upgrade_plan=of_workers([["w1"], ["w2", "w3"]], HOP), upgrade_node_facts=FACTS)
+    dead = {"away": ["w2"], "nodes_ready": {"not_ready": {"w2": "Ready is Unknown"}}}
+    after = f"{{{{ lookup('file', '{answers_file}') | from_json | combine({dead}) | to_json }}}}"
+    dies = {"ansible.builtin.copy": {"content": after, "dest": str(answers_file)}, "run_once": True}
+    (tmp_path / "dies.yml").write_text(json.dumps([dies]))
+    stage = Rehearsal(tmp_path, {"control_plane": ["cp1"], "workers": workers}, answers=answers, builtins=STAND_IN)
+    (tmp_path / "manifest.json").write_text("{}")
+    source = {"kubeops_package_source": "bundle", "kubeops_bundle": str(tmp_path)}
+    hooks = {"before_hop" if downloads else "after_node": str(tmp_path / "dies.yml")}
+    run = stage.run([role("upgrade_cluster")], kubeops_version="1.36.3", upgrade_cluster_hooks=hooks, **source)
+    assert run.returncode == (4 if downloads else 0), run.stdout
+    assert (run.stdout + run.stderr).count("goes on without w2") == 1
+    for module, hosts in {"kubelet_upgrade": ["w1", "w3"], "cluster_verify": ["cp1", "w1", "w3"]}.items():
+        assert sorted(call.host for call in stage.calls if call.module == module) == hosts
+    assert [call.asked for call in stage.calls if call.module == "kube_proxy_pod"][-1] == {"node": "w3"}
+
+
+@FULL_ONLY
 def test_kube_proxy_is_replaced_while_a_node_outside_the_run_is_not_ready(tmp_path: Path) -> None:
     answers = planned(upgrade_plan=of_workers([["w2"]], HOP), upgrade_node_facts=FACTS)
     answers["upgrade_cluster_facts"].update(down=[], not_ready=["w1"])
@@ -75,7 +99,7 @@ def test_a_migration_finishes_a_half_changed_node_before_its_plan(tmp_path: Path
         "settings": {"cgroup_version": {name: {} for name in workers}},
         "before": [], "after": [], "findings": [], "stops_static_pods": False,
     }  # fmt: skip
-    taking_part = {"unjoined_hosts": [], "down": ["w1"], "nodes": [], "probe_host": "cp1", "load_balancers": []}
+    taking_part = {"unjoined_hosts": [], "down": ["w1"], "hosts": {}, "probe_host": "cp1", "load_balancers": []}
     answers = planned(upgrade_plan=of_workers([["w3"]], PATCH_HOP), upgrade_node_facts=FACTS)
     answers.update(
         {
@@ -85,6 +109,7 @@ def test_a_migration_finishes_a_half_changed_node_before_its_plan(tmp_path: Path
             "migration/plan.py:outcome": {"finishes": False},
             "upgrade/upgrade.py:down_hosts": {"hosts": ["w1", "w2"]},
             "upgrade/upgrade.py:participants": {**taking_part, "stops": [""]},
+            "upgrade/dead_workers.py:readiness": {"dead": []},
             "upgrade/upgrade.py:next_turn": {"closed": "", "progress": ""},
             "upgrade/upgrade.py:hop": {"announcement": "", "refusal": ""},
             "upgrade/upgrade.py:hop_end": {"all": True, "version": ""},
@@ -96,7 +121,7 @@ def test_a_migration_finishes_a_half_changed_node_before_its_plan(tmp_path: Path
     run = stage.run([role("migrate_cluster")], kubeops_version="1.35.6", cluster_verify_timeout=1)
     assert run.returncode == 0, run.stdout
     steps = [(call.host, call.asked.get("step") or call.module, call.asked.get("state")) for call in stage.calls]
-    change = [("node_drain", None), ("mark", None), ("configure_cgroup_version", None), ("node_hardening", None)]
+    change = [(name, None) for name in (DRAIN, "mark", "configure_cgroup_version", "node_hardening")]
     test = [(name, None) for name in ("require_cgroup_version", "migration/steps.py:in_cluster")]
     test += [("migration/steps.py:test_node", None), ("mark", None), ("node_drain", "schedulable")]
     names = {name for name, __ in (*change, *test)} | {"reboot", "kubelet_upgrade", "upgrade_plan", "record"}

@@ -41,7 +41,7 @@ def test_everything_is_fetched_through_the_proxy_and_no_program_is_replaced(
     facts = {"kubeops_upgrade": {"binaries": {"kubeadm": "1.35.6"}}, "cacheable": True}
     run = stage.run(
         [{"set_fact": facts}, role("upgrade_cluster", "prepare")],
-        plan_upgrade_result={"road": {"hops": [HOP]}},
+        plan_upgrade_result={"road": {"hops": [HOP]}, "order": {"batches": [["w1"]]}},
         kubeops_package_source="repository",
         upgrade_cluster_bin_dir=str(installed.parent),
         kubeops_https_proxy=PROXY,

@@ -37,13 +37,15 @@ ORDER = {
 }
 PLAN = {"allowed": True, "run": "ctl 7 99", "road": {"hops": [HOP], "target": "1.36.3"}, "order": ORDER, "verdicts": []}
 PLAN["disruption"] = {"seconds": 600}
+# With this plan, no control plane is asked whether the nodes are Ready.
+UNWATCHED = {**PLAN, "verdicts": [{"rule": "gate.nodes", "status": "skipped"}]}
 # What patch_nodes passes.
 NO_STAGES = {"__rolling_update_stages": [], "__rolling_update_static_pods": []}
 # Which option says what a call is for, where it is not the state.
 DETAIL = {"hook": "moment", "container_runtime": "step"}
 # The facts that are known when the first control plane is upgraded.
 KNOWN: dict[str, Any] = {
-    "plan_upgrade_result": {**PLAN, "verdicts": [{"rule": "gate.nodes", "status": "skipped"}]},
+    "plan_upgrade_result": UNWATCHED,
     "kubeops_package_source": "bundle",
     "__upgrade_cluster_programs": [],
     "__rolling_update_run": {
@@ -93,7 +95,7 @@ def test_a_worker_that_may_fail_blocks_no_other_node(tmp_path: Path) -> None:
     batches = [["w1"], ["w2"]]
     order = {**ORDER, "control_planes": [], "kubelets": [], "batches": batches, "drains": []}
     order["groups"] = [{"name": "workers", "batches": batches}]
-    plan = {**PLAN, "order": order, "road": {"hops": [{**HOP, "control_planes": []}], "target": "1.36.3"}}
+    plan = {**UNWATCHED, "order": order, "road": {"hops": [{**HOP, "control_planes": []}], "target": "1.36.3"}}
     known = {**KNOWN, "plan_upgrade_result": plan, "upgrade_cluster_max_fail": 1, **places}
     known.pop("__upgrade_cluster_programs")
     stage = Rehearsal(tmp_path, {"workers": ["w1", "w2"], "control_plane": []})
@@ -124,7 +126,7 @@ def test_hooks_run_once_around_each_group_of_workers(tmp_path: Path) -> None:
     run = stage.run(
         [{"any_errors_fatal": True, "block": rolling("step")}],
         **NO_STAGES,
-        **{**KNOWN, "plan_upgrade_result": {**PLAN, "order": order, "road": {"hops": [PATCH_HOP]}}},
+        **{**KNOWN, "plan_upgrade_result": {**UNWATCHED, "order": order, "road": {"hops": [PATCH_HOP]}}},
         upgrade_cluster_hooks={moment: f"{tmp_path}/{moment}.yml" for moment in moments},
         upgrade_cluster_max_fail=3,
         __rolling_update_index=0,

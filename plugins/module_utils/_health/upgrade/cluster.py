@@ -114,13 +114,19 @@ def versions(api: state.ClusterState) -> dict[str, Any]:
 
 
 def _nodes(api: state.ClusterState) -> list[dict[str, Any]]:
-    return [{**node_summary(node), "long_down": is_long_down(node, clock.now())} for node in api.nodes()]
+    return [_node(node) for node in api.nodes()]
+
+
+def _node(node: Mapping[str, Any]) -> dict[str, Any]:
+    found = {**node_summary(node), "long_down": is_long_down(node, clock.now())}
+    # The run that prepares such a node also uncordons it.
+    return {**found, "unschedulable": False} if drain_model.node(node).cordoned_by == drain_model.UNPREPARED else found
 
 
 def is_long_down(node: Mapping[str, Any], now: datetime) -> bool:
     """Whether a Node has not been Ready for so long that it is not about to return, and no run has left it (pure)."""
     since = api_object.ready_condition(node).get("lastTransitionTime")
-    if api_object.is_ready(node) or not since or drain_model.node(node).cordoned_by:
+    if api_object.is_ready(node) or not since or drain_model.node(node).cordoned_by not in ("", drain_model.UNPREPARED):
         return False
     return (now - timestamps.moment(since)).total_seconds() > RETURN_SECONDS
 

@@ -17,6 +17,8 @@ MIRROR = "kubernetes.io/config.mirror"
 # Annotations of a Node. Only a node that this collection cordoned is uncordoned again.
 CORDONED_BY = "kubeops.io/cordoned-by"
 DRAINING = "kubeops.io/draining"
+# The reason of the cordon on a worker that was down when a migration began.
+UNPREPARED = "migrate_cluster"
 # The workload controllers of Kubernetes itself. None of them reacts to a cordon.
 BUILT_IN = ("ReplicaSet", "StatefulSet", "DaemonSet", "Deployment", "Job", "ReplicationController")
 FINISHED = ("Succeeded", "Failed")

@@ -11,7 +11,6 @@ from typing import Any
 
 from ..._kube import api_object
 from ..._kube.api import MERGE_PATCH, ApiClient, object_path
-from ..._kube.daemon_set import DaemonSet, revision_of
 from ..._kube.workload import APPS
 from . import flannel_settings
 from .flannel_settings import NETWORK
@@ -26,6 +25,7 @@ CONFIG_MAP = object_path("configmaps", CONFIG, NAMESPACE)
 NODE, PATH = "KUBEOPS_NODE_NAME", "FLANNELD_NET_CONFIG_PATH"
 # On the pod template, because a changed ConfigMap restarts no pod.
 SUBNET = "kubeops.io/pod-subnet"
+# Each agent needs 15 seconds to be ready. Traffic does not depend on them, because the kernel keeps the routes.
 AT_ONCE = 10
 
 
@@ -60,20 +60,6 @@ def use_shared_configuration(api: ApiClient, subnets: Sequence[str]) -> None:
     container = {"name": CONTAINER, "env": [{"name": name, "$patch": "delete"} for name in (NODE, PATH)]}
     template = {"metadata": {"annotations": {SUBNET: ",".join(subnets)}}, "spec": {"containers": [container]}}
     api.patch(DAEMON_SET, {"spec": {"template": template}})
-
-
-def restart_more(api: ApiClient, daemon_set: Object) -> None:
-    """Once an agent works with the new template, replace the others in batches: each needs 15 seconds to be ready.
-
-    Their traffic does not depend on them, because the kernel keeps the routes.
-    """
-    agents = DaemonSet(api, daemon_set["metadata"]["namespace"], daemon_set["metadata"]["name"])
-    revision, pods = agents.revision(), agents.pods(daemon_set).values()
-    ready = sum(api_object.is_ready(pod) for pod in pods if revision_of(pod) == revision)
-    outdated = [pod["metadata"]["name"] for pod in pods if revision_of(pod) != revision]
-    starting = daemon_set["status"]["desiredNumberScheduled"] - ready - len(outdated)
-    for name in outdated[: max(0, AT_ONCE - starting)] if ready else ():
-        api.delete(object_path("pods", name, agents.namespace))
 
 
 def remove_own_configurations(api: ApiClient) -> None:

@@ -161,19 +161,24 @@ def wait_for_operator(_runner: Runner, api: ApiClient, _settings: Settings) -> b
     return False
 
 
-def wait_for_agents(_runner: Runner, api: ApiClient, _settings: Settings) -> bool:
-    """Wait until kube-proxy and the agents of every pod network are up to date and ready."""
+def wait_for_agents(_runner: Runner, api: ApiClient, settings: Settings) -> bool:
+    """Wait until kube-proxy and the agents of every pod network are up to date and ready, except on Nodes in `down`."""
+    down = settings.get("down", ())
 
     def own() -> list[Object]:
         return [
             agent for agent in api.items(DAEMON_SETS) if _network_of(agent) or agent["metadata"]["name"] == "kube-proxy"
         ]
 
+    def is_done(item: Object) -> bool:
+        if workload.rolled_out(item):
+            return True
+        agents = daemon_set.DaemonSet(api, item["metadata"]["namespace"], item["metadata"]["name"])
+        at_once = flannel.AT_ONCE if _network_of(item) == FLANNEL else 1
+        return bool(down or at_once > 1) and agents.advance(item, down, at_once)
+
     def unfinished() -> list[Object]:
-        found = [agent for agent in own() if not workload.rolled_out(agent)]
-        for item in (agent for agent in found if _network_of(agent) == FLANNEL):
-            flannel.restart_more(api, item)
-        return found
+        return [agent for agent in own() if not is_done(agent)]
 
     nodes = max((agent.get("status", {}).get("desiredNumberScheduled", 0) for agent in own()), default=0)
     for item in clock.watch(unfinished, lambda found: not found, ROLLOUT_SECONDS + SECONDS_PER_NODE * nodes, 0.5):

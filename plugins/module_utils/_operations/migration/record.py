@@ -22,10 +22,15 @@ FORMAT = 1
 BEGIN, NODES, FINISH = PHASES = ("begin", "nodes", "finish")
 
 
-class Record(TypedDict):
+class _Late(TypedDict, total=False):
+    late: list[str]
+
+
+class Record(_Late):
     """kinds: an entry for each kind of change, which has at least its description as `text`.
 
     final: in the phase FINISH, what the inventory wanted of each kind.
+    late: the Nodes that were down when the migration began, and have not been prepared since.
     """
 
     format: int
@@ -64,7 +69,11 @@ def describe(record: Record) -> str:
 
 def newest(records: Iterable[Record | None]) -> Record | None:
     """An interrupted run may have written a later phase to only some nodes (pure)."""
-    return max(filter(None, records), key=lambda record: PHASES.index(record["phase"]), default=None)
+    return max(
+        filter(None, records),
+        key=lambda found: (PHASES.index(found["phase"]), len(found.get("late", ()))),
+        default=None,
+    )
 
 
 def pending() -> list[str]:

@@ -46,9 +46,9 @@ class NodeState(TypedDict):
 
 
 class ClusterState(TypedDict):
-    """nodes: the names of all Nodes. record: that of the control plane node that was asked."""
+    """nodes: the kubelet version of each Node. record: that of the control plane node that was asked."""
 
-    nodes: list[str]
+    nodes: dict[str, str]
     record: Record | None
     kinds: dict[str, Mapping[str, Any]]
 
@@ -128,8 +128,12 @@ def cluster_state(runner: Runner, api: ApiClient, settings: Settings) -> Cluster
         "cgroup_driver": runtime_probe.observe_cluster,
         "services": services.observe,
     }
+    nodes = api.each(object_path("nodes", ""), ("metadata.name", "status.nodeInfo.kubeletVersion"))
     return {
-        "nodes": [item["metadata"]["name"] for item in api.each(object_path("nodes", ""), ("metadata.name",))],
+        "nodes": {
+            item["metadata"]["name"]: item.get("status", {}).get("nodeInfo", {}).get("kubeletVersion", "")
+            for item in nodes
+        },
         "record": record.read(),
         "kinds": {kind: observe(runner, api, settings.get(kind, {})) for kind, observe in observers.items()},
     }

@@ -35,12 +35,15 @@ def plan(scene: Scene) -> Part:
     states = {name: cast(State, node["kinds"][KIND]) for name, node in scene.nodes.items()}
     differing = {name: state for name, state in states.items() if _wanted(scene, name) not in (0, state["version"])}
     entry = cast("Entry | None", scene.entry(KIND))
+    old = entry["old"] if entry else {}
+    new = {name: state for name, state in differing.items() if not entry or name in {*scene.returned} - {*old}}
+    if findings := [finding for name, state in new.items() for finding in _obstacles(scene, name, state)]:
+        return Part(entry=entry or {}, findings=findings)
+    if new:
+        old = {**old, **{name: state["booted"] for name, state in new.items()}}
+        entry = {"text": f"cgroup v1 to v2 on {some(list(old))}", "old": old}
     if entry is None:
-        findings = [finding for name, state in differing.items() for finding in _obstacles(scene, name, state)]
-        if findings or not differing:
-            return Part(findings=findings)
-        text = f"cgroup v1 to v2 on {some(list(differing))}"
-        entry = {"text": text, "old": {name: state["booted"] for name, state in differing.items()}}
+        return Part()
     wanted = {name: _wanted(scene, name) for name in entry["old"] if name in scene.host.hostvars}
     parameters = {name: UNIFIED if version == V2 else entry["old"][name] for name, version in wanted.items()}
     own = {name: state for name, state in states.items() if wanted.get(name)}
@@ -52,6 +55,7 @@ def plan(scene: Scene) -> Part:
         settings={name: {"version": wanted[name], "parameter": parameters[name]} for name in wanted},
         nodes=nodes,
         reboots=[name for name in nodes if name in differing],
+        per_host=True,
         findings=[
             *_other_values(entry, wanted, differing),
             *(finding for name in forward for finding in _driver(scene, name)),

@@ -19,6 +19,7 @@ from ..charts import cilium
 from .replaced_settings import CLUSTER, loss
 
 RULE = "migration.cilium"
+NEEDS_ALL = "a change to Cilium, or of its Services, begins only on all nodes"
 OFF = (None, "", False, "false")
 # With other values, the agent writes no CNI configuration, or one that a migration does not recognize.
 OWN_CONFIGURATION: dict[str, tuple[object, ...]] = {

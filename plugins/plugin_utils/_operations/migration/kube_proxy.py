@@ -64,6 +64,7 @@ def plan(scene: Scene) -> Part:
         settings={"forward": forward},
         nodes={host: [line] for host in due},
         prepares=forward,
+        needs_all=cilium_rules.NEEDS_ALL,
         stops_static_pods=False,
         before=[first] if forward else [],
         after=[work(last, "every node has been changed", 30 * len(network["nodes"]))],

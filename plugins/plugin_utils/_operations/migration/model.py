@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from typing import Any, TypedDict
 
 from ....module_utils._core.finding import ERROR, Finding
-from ....module_utils._operations.migration.record import Record
+from ....module_utils._operations.migration.record import FINISH, Record
 from ....module_utils._operations.migration.steps import ClusterState, NodeState
 from ..._run.host import Host
 
@@ -49,6 +49,17 @@ class Scene:
         """What the record has of this kind of change; None if that has not begun."""
         return self.record["kinds"].get(kind) if self.record else None
 
+    @property
+    def late(self) -> list[str]:
+        """The Nodes that have missed the beginning."""
+        return self.record.get("late", []) if self.record else []
+
+    @property
+    def returned(self) -> dict[str, NodeState]:
+        """Those of them that take part in this run, by host. None is prepared while the old state is removed."""
+        late = self.late if self.record and self.record["phase"] != FINISH else ()
+        return {host: node for host, node in self.nodes.items() if node["name"] in late}
+
     def given(self, name: str, variable: str) -> Any:
         """A host's value in the inventory; None if it is unset, or kept from the cluster."""
         kept = (self.host.live.get("kept") or {}).get(name) or {}
@@ -65,6 +76,8 @@ class Part:
     nodes: the work of each host that has to be drained. reboots: those of them that have to reboot.
     stops_static_pods: whether the work on a control plane node stops its API server.
     prepares: whether its begin.yml does all that the new state needs. On the way back, it may do less.
+    needs_all: why it cannot begin while a worker is down; empty if it can.
+    per_host: nothing that the nodes share changes, so it can also end without a worker that has missed its beginning.
     before, after: the work before the first node, and after the last.
     """
 
@@ -74,6 +87,8 @@ class Part:
     nodes: Mapping[str, Sequence[Work]] = field(default_factory=dict)
     reboots: Collection[str] = ()
     prepares: bool = True
+    needs_all: str = ""
+    per_host: bool = False
     stops_static_pods: bool = True
     before: Sequence[Work] = ()
     after: Sequence[Work] = ()

@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 from collections import Counter
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from ipaddress import ip_network
 from typing import Any, cast
 
@@ -39,6 +40,10 @@ KIND = "network"
 UNMANAGED = ("none", "manifest")
 FLAGS = "kubeops_controller_manager_extra_args"
 NODE_SECONDS = 45
+NEEDS_ALL = {
+    CALICO: "Calico's agent would start on a worker that returns, before the worker has been prepared for it",
+    CILIUM: cilium_rules.NEEDS_ALL,
+}
 
 
 def questions(host: Host) -> dict[str, Any]:
@@ -71,6 +76,8 @@ def plan(scene: Scene) -> Part:
     else:
         findings = list(_other_values(scene, entry, wanted))
     move = Move(entry, not _same(wanted, entry["old"]), masks)
+    if move.forward:
+        findings += network_rules.on_nodes(replace(scene, nodes=scene.returned), entry)
     nodes = {name: [line] for name in scene.nodes if (line := _node_work(scene, state, move, name))}
     if move.plugin == CILIUM:
         findings += cilium_rules.inventory(scene.host, state, entry)
@@ -81,6 +88,7 @@ def plan(scene: Scene) -> Part:
         settings={"entry": entry, "forward": move.forward, "masks": masks, "plugin": move.plugin, **_switches(move)},
         nodes=nodes,
         prepares=move.forward,
+        needs_all=NEEDS_ALL.get(entry["new"]["plugin"], ""),
         stops_static_pods=False,
         before=list(_before(move)),
         after=list(_after(move)),

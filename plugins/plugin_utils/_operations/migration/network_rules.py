@@ -91,11 +91,8 @@ def no_room(new: Side, nodes: int) -> Finding:
 def obstacles(scene: Scene, state: State, entry: Entry) -> Iterator[Finding]:
     """Why this cluster cannot begin the change."""
     yield from replaced_settings.findings(scene.host, state, entry)
-    if lacking := tuple(host for host, node in scene.nodes.items() if not node["kinds"]["network"]["iptables"]):
-        message = "iptables is not installed, so pods would lose their source addresses during the migration"
-        yield Finding("migration.iptables", ERROR, message, "install the package iptables", lacking)
+    yield from on_nodes(scene, entry)
     if entry["old"]["plugin"] != entry["new"]["plugin"]:
-        yield from _configurations(scene, entry["old"]["plugin"])
         if entry["new"]["plugin"] == CALICO:
             yield from _calico(scene, state, entry)
             yield from _isolated_dns(state, "Calico")
@@ -103,7 +100,6 @@ def obstacles(scene: Scene, state: State, entry: Entry) -> Iterator[Finding]:
             yield from cilium_rules.obstacles(state)
             yield from _isolated_dns(state, "Cilium")
         return
-    yield from _routes(scene, entry)
     yield from _pools(state, entry)
     yield from _old_subnet_in_use(state, entry)
     for host, node in scene.nodes.items():
@@ -122,6 +118,15 @@ def obstacles(scene: Scene, state: State, entry: Entry) -> Iterator[Finding]:
             message = f"the Node has to be created again, but the finalizer {finalizers[0]} would act on its deletion"
             fix = "detach the cluster from the controller that has set it, for the time of the migration"
             yield Finding("migration.finalizer", ERROR, message, fix, (name,))
+
+
+def on_nodes(scene: Scene, entry: Entry) -> Iterator[Finding]:
+    """Why these nodes cannot be prepared for it."""
+    if lacking := tuple(host for host, node in scene.nodes.items() if not node["kinds"]["network"]["iptables"]):
+        message = "iptables is not installed, so pods would lose their source addresses during the migration"
+        yield Finding("migration.iptables", ERROR, message, "install the package iptables", lacking)
+    old = entry["old"]["plugin"]
+    yield from _routes(scene, entry) if old == entry["new"]["plugin"] else _configurations(scene, old)
 
 
 def _isolated_dns(state: State, plugin: str) -> Iterator[Finding]:

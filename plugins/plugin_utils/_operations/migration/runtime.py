@@ -44,8 +44,9 @@ def plan(scene: Scene) -> Part:
     recorded = scene.entry(KIND)
     differing = [name for name in scene.nodes if _given(scene, name) not in ("", seen(scene, name)["name"])]
     differing = [name for name in differing if seen(scene, name)["name"] and _given(scene, name) in TITLES]
-    hosts: Mapping[str, Before] = recorded["hosts"] if recorded else _begin(scene, differing)
-    entry = recorded or ({"text": _text(hosts), "hosts": hosts} if hosts else {})
+    new = _begin(scene, [name for name in differing if not recorded or name in scene.returned])
+    hosts: Mapping[str, Before] = {**new, **(recorded["hosts"] if recorded else {})}
+    entry: dict[str, Any] = {"text": _text(hosts), "hosts": hosts} if new else recorded or {}
     asking = [name for name in differing if name not in hosts]
     asking += [name for name, old in hosts.items() if _given(scene, name) not in ("", CONTAINERD, old["runtime"])]
     findings = [_other_value(scene, name, recorded) for name in asking]
@@ -64,6 +65,7 @@ def plan(scene: Scene) -> Part:
             "installs": [name for name in due if wanted[name] == CONTAINERD],
         },
         nodes={name: [_node_work(_switch(hosts[name], wanted[name]))] for name in due},
+        per_host=True,
         after=list(_after(hosts, wanted)),
         findings=merge(findings),
     )

@@ -14,6 +14,7 @@ from ....module_utils._kube.apply.objects import as_list
 from ....module_utils._kube.workload import on_delete
 from ....module_utils._operations.migration import calico_pools
 from ....module_utils._operations.migration.network_model import CALICO, LABEL, Move
+from ..._run import observed
 from ..._run.control_plane import ControlPlanes
 from ..._run.host import Host, unique
 from ..._run.inputs import Result
@@ -121,7 +122,11 @@ def test_node(
         for other in unique([other for other in due if other not in unchanged], unchanged)
         if other in host["ansible_play_hosts"]
     ]
-    tested = [host.name, *peers(host.name, everyone, batch)]
+    away = [*batch, *observed.dead(host.variables)]
+    # A neighbour may have died since the batch began.
+    while silent := [other for other in peers(host.name, everyone, away) if not control_planes.reaches(other)]:
+        away += silent
+    tested = [host.name, *peers(host.name, everyone, away)]
     started = pod_test.start(
         control_planes,
         host,

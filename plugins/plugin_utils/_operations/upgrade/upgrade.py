@@ -16,6 +16,7 @@ from ....module_utils._core.finding import WARNING, some
 from ..._inventory.cluster_nodes import cluster_nodes, node_names
 from ..._inventory.etcd_pin import etcd_pin
 from ..._rules.upgrade import installed, network
+from ..._run import observed
 from ..._run.host import Host, unique
 from ..._run.inputs import Result
 from ..._run.run_result import reported
@@ -49,14 +50,14 @@ class DownHosts(TypedDict):
 class Participants(TypedDict):
     """down: workers that are left out because they are down. absent: other unreachable workers.
 
-    unjoined_hosts: hosts that have not joined. nodes: names of all others.
+    unjoined_hosts: hosts that have not joined. hosts: all others, by the names of their Nodes.
     probe_host: the control plane that measures the API. stops: versions that this run goes to.
     """
 
     absent: list[str]
     down: list[str]
     unjoined_hosts: list[str]
-    nodes: list[str]
+    hosts: dict[str, str]
     probe_host: str
     load_balancers: list[str]
     stops: list[str]
@@ -188,7 +189,7 @@ def participants(host: Host, *, seen: Result, down: Sequence[str] = ()) -> Parti
         "absent": [name for name in host["ansible_play_hosts_all"] if name not in expected],
         "down": [name for name in down if name not in present],
         "unjoined_hosts": unjoined_hosts,
-        "nodes": node_names(members, host.hostvars),
+        "hosts": dict(zip(node_names(members, host.hostvars), members)),
         "probe_host": probe_host(host, members),
         "load_balancers": load_balancers(host, seen),
         "stops": stops(host),
@@ -267,7 +268,8 @@ def _in_the_way(host: Host, left_out: Sequence[str], index: int) -> bool:
 
 def failed(host: Host, run: Participants) -> list[str]:
     """Hosts that failed in this run, and control planes that were unreachable from the start."""
-    others = {*host["ansible_play_hosts"], *run["absent"], *run["down"], *run["unjoined_hosts"]}
+    away = (*run["absent"], *run["down"], *run["unjoined_hosts"], *observed.dead(host.variables))
+    others = {*host["ansible_play_hosts"], *away}
     return [name for name in host["ansible_play_hosts_all"] if name not in others]
 
 
@@ -276,7 +278,7 @@ def next_turn(
 ) -> Turn:
     """Refuse to continue with broken nodes, and say how far the run is.
 
-    readiness: the result of nodes_ready. batch: the hosts that come next, if any. static_pods: whether only those are
+    readiness: see dead_workers.py. batch: the hosts that come next, if any. static_pods: whether only those are
     replaced there. previous: the last result of this function.
     """
     control_plane, drained = (batch[0], []) if static_pods else ("", list(batch))
@@ -314,8 +316,7 @@ def refuse_broken(host: Host, run: Participants, readiness: Result, batch: Seque
     if readiness.get("lost_resources"):
         raise KubeopsError(readiness["lost_resources"])
     not_ready = readiness.get("not_ready") or {}
-    nodes = cluster_nodes(host["ansible_play_hosts"], host.hostvars)
-    broken = [*failed(host, run), *(node["host"] for node in nodes if node["name"] in not_ready)]
+    broken = [*failed(host, run), *(run["hosts"][name] for name in not_ready)]
     most = may_fail(host, batch)
     if len(broken) > most or any(name in host.group(CONTROL_PLANE) for name in broken):
         seen = f" {json.dumps(not_ready)}" if not_ready else ""
@@ -325,7 +326,7 @@ def refuse_broken(host: Host, run: Participants, readiness: Result, batch: Seque
             f"Repair these nodes, {GO_ON}"
         )
     if host.get("upgrade_cluster_group", CONTROL_PLANE) != CONTROL_PLANE:
-        _refuse_too_many_away(host, [*broken, *run["absent"], *run["down"]], batch)
+        _refuse_too_many_away(host, [*broken, *run["absent"], *run["down"], *observed.dead(host.variables)], batch)
 
 
 def may_fail(host: Host, batch: Sequence[str]) -> int:

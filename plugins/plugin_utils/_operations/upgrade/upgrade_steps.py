@@ -29,6 +29,7 @@ from ..._run.run_result import reported
 from ..._run.step import Steps, cluster_step_on_demand, on_demand
 from ..create.control_plane import patches, patches_directory
 from ..create.images import configuration
+from . import dead_workers
 from .upgrade import CONTROL_PLANE, hops, mode, order, plan_result, skipped, unpins_etcd
 from .upgrade_order import AUTO, GRADUAL, SHARE, sizes
 
@@ -142,11 +143,6 @@ def _content(host: Host, path: str, parse: Callable[[str], Any]) -> Any:
         ) from error
 
 
-def readiness(host: Host) -> dict[str, Any] | None:
-    """Nodes may fail after their upgrade, so readiness is checked throughout the run."""
-    return None if "gate.nodes" in skipped(host) else {"nodes": node_names(host["ansible_play_hosts"], host.hostvars)}
-
-
 def drainable(host: Host) -> dict[str, Any] | None:
     """Simulate all drains of this step before the first one."""
     batches = order(host)["drains"]
@@ -156,8 +152,19 @@ def drainable(host: Host) -> dict[str, Any] | None:
 
 
 def drain(host: Host, *, batch: Sequence[str]) -> dict[str, Any]:
-    """This node, while others of its batch are drained too."""
-    return {"batches": [node_names([host.name], host.hostvars)], "beside": node_names(batch, host.hostvars)}
+    """This node, while others of its batch are drained too. Without a drain, its extended resources are recorded."""
+    names = dict(zip(batch, node_names(batch, host.hostvars)))
+    nodes = {"batches": [[names[host.name]]], "beside": list(names.values())}
+    if not host.yes("upgrade_cluster_drain"):
+        return {**nodes, "state": "recorded"}
+    same = ("delete_empty_dir", "evict_unmanaged", "wait_for", "wait_timeout")
+    return {
+        **nodes,
+        "reason": "upgrade_cluster",
+        # A workload's last ready replica waits for half of the timeout, and its other one may be on a dead worker.
+        "timeout": int(host["upgrade_cluster_drain_timeout"]) + 2 * dead_workers.replacement_seconds(host),
+        **{name: host[f"upgrade_cluster_{name}"] for name in same},
+    }
 
 
 def download(host: Host) -> dict[str, str] | None:
@@ -282,6 +289,7 @@ def kube_proxy(host: Host) -> dict[str, Any]:
 
 
 STEPS: Steps = {
+    "rolling_drain": cluster_step_on_demand("rolling_update", "node_drain", drain),
     "upgrade_kube_proxy": cluster_step_on_demand("upgrade_cluster", "kube_proxy_pod", kube_proxy),
     "upgrade_unpin_etcd": cluster_step_on_demand("upgrade_cluster", "control_plane_version", unpin_etcd),
     "upgrade_static_pods": on_demand(

@@ -1,5 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+- name: Keep pods off workers that are down, until a later run has prepared them
+  kubeops.cluster.node_drain:
+    batches: ["{{ __migrate_cluster_plan.late }}"]
+    reason: migrate_cluster
+    state: cordoned
+  run_once: true
+  when: __migrate_cluster_network.mixes and __migrate_cluster_plan.late | length > 0
+
 - name: Allow both pod networks and subnets in the firewall
   kubeops.cluster.node_firewall:
     sources: "{{ __migrate_cluster_options.sources }}"
@@ -105,6 +113,14 @@
     function: migration/steps.py:in_cluster
     options:
       step: wait_for_agents
-      settings: "{{ __migrate_cluster_network }}"
+      settings: {down: "{{ __migrate_cluster_plan.down }}"}
   run_once: true
   when: __migrate_cluster_network.forward
+
+- name: Uncordon workers that have returned, and are prepared now
+  kubeops.cluster.node_drain:
+    batches: ["{{ __migrate_cluster_plan.returned }}"]
+    reason: migrate_cluster
+    state: schedulable
+  run_once: true
+  when: __migrate_cluster_plan.returned | length > 0

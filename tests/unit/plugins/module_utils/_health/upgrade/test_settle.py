@@ -65,11 +65,17 @@ def test_looks_until_good_or_the_time_is_up(monkeypatch: pytest.MonkeyPatch) -> 
 
 @pytest.mark.parametrize(
     ("minutes", "roles", "cordoned", "waits"),
-    [(1, [], False, True), (6, [], False, False), (6, ["control-plane"], False, True), (6, [], True, True)],
+    [
+        (1, [], "", True),
+        (6, [], "", False),
+        (6, ["control-plane"], "", True),
+        (6, [], "upgrade_cluster", True),
+        (6, [], "migrate_cluster", False),
+    ],
 )
-def test_only_a_node_that_may_return_is_waited_for(minutes: int, roles: list[str], cordoned: bool, waits: bool) -> None:
+def test_only_a_node_that_may_return_is_waited_for(minutes: int, roles: list[str], cordoned: str, waits: bool) -> None:
     written = {"f:spec": {"f:unschedulable": {}}, "f:metadata": {"f:annotations": {f"f:{CORDONED_BY}": {}}}}
-    cordon = {"annotations": {CORDONED_BY: "upgrade_cluster"}, "managedFields": [{"fieldsV1": written}]}
+    cordon = {"annotations": {CORDONED_BY: cordoned}, "managedFields": [{"fieldsV1": written}]}
     ready = {"type": "Ready", "status": "Unknown", "lastTransitionTime": "2026-01-05T10:00:00Z"}
     item = {"metadata": {"name": "cp1", **(cordon if cordoned else {})}, "status": {"conditions": [ready]}}
     down = cluster.is_long_down(item, datetime(2026, 1, 5, 10, minutes, tzinfo=timezone.utc))

@@ -30,6 +30,8 @@ def planned(running="flannel", *, stored=None, cluster=None, nodes=None, hosts=H
     given = {"kubeops_cni": running, "kubeops_pod_subnet": SUBNET, **inventory}
     roles = {"kubeops_cni": given["kubeops_cni"] or "flannel", "kubeops_pod_subnet": given["kubeops_pod_subnet"]}
     run = {"inventory_hostname": "cp1", "hostvars": dict.fromkeys(HOSTS, given), "groups": {"control_plane": ["cp1"]}}
+    run["ansible_check_mode"] = False
+    run["ansible_play_hosts"] = list(hosts)
     host = Host({"cni_manifest": "", "kubeops_endpoint": "10.0.0.100:6443", **given, **roles, **run})
     node = {"addresses": [], "labelled": False, "finalizers": [], "tunnel_ends": []}
     state = {
@@ -44,7 +46,8 @@ def planned(running="flannel", *, stored=None, cluster=None, nodes=None, hosts=H
         for name in hosts
     }
     proxy = {"runs": True, "mode": "", "settings": [], "sctp": [], "balanced": [], **(proxy or {})}
-    scene = Scene(host, states, {"nodes": list(HOSTS), "kinds": {"network": state, "kube_proxy": proxy}}, stored)
+    versions = {name: own[name].get("version", "v1.34.3") for name in HOSTS}
+    scene = Scene(host, states, {"nodes": versions, "kinds": {"network": state, "kube_proxy": proxy}}, stored)
     return plan.combined(scene, {kind: plan.KINDS[kind](scene) for kind in ("network", "kube_proxy")})
 
 

@@ -30,6 +30,7 @@ ORDER = {
     "canary": 0,
 }
 RUN = {"absent": [], "down": [], "unjoined_hosts": [], "probe_host": "cp1"}
+RUN["hosts"] = {f"node-{name}": name for name in CONTROL_PLANES + WORKERS}
 
 
 def planned(hops: int = 1, skipped: str = "", **order: Any) -> dict[str, Any]:
@@ -109,7 +110,7 @@ def test_who_takes_part() -> None:
     here.hostvars["w3"]["ansible_facts"]["kubeops_upgrade"]["name"] = ""
     found = upgrade.participants(here, seen={})
     assert (found["absent"], found["unjoined_hosts"], found["probe_host"]) == (["w2"], ["w3"], "cp2")
-    assert found["nodes"] == ["node-cp2", "node-w1", "node-w4", "node-w5"]
+    assert found["hosts"] == {f"node-{name}": name for name in ("cp2", "w1", "w4", "w5")}
 
 
 @pytest.mark.parametrize(("due", "chosen"), [([], "cp1"), (["cp1"], "cp2"), (["cp1", "cp2"], "cp1")])

@@ -16,7 +16,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.upgrad
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.maintenance import Disruption
 
-from tools import paths
+from tools import paths, role_tasks
 from tools.roles import Role
 
 PLAN = {
@@ -40,12 +40,10 @@ def host(role: str = "upgrade_cluster", **given: Any) -> Host:
     return Host({**Role(role, paths.ROOT / "roles" / role).defaults, **known, **given})
 
 
-@pytest.mark.parametrize(
-    ("skipped", "asked", "tried"), [("", True, True), ("gate.nodes", False, True), ("gate.drain", True, False)]
-)
-def test_a_gate_that_is_switched_off_does_not_ask_again(skipped: str, asked: bool, tried: bool) -> None:
+@pytest.mark.parametrize(("skipped", "tried"), [("", True), ("gate.nodes", True), ("gate.drain", False)])
+def test_a_gate_that_is_switched_off_does_not_ask_again(skipped: str, tried: bool) -> None:
     here = host(plan_upgrade_result={**PLAN, "verdicts": [{"rule": skipped, "status": "skipped"}]})
-    assert (steps.readiness(here) is not None, steps.drainable(here) is not None) == (asked, tried)
+    assert (steps.drainable(here) is not None) == tried
 
 
 @pytest.mark.parametrize(("unpin", "tag"), [("false", "3.5.16-0"), ("true", "")])
@@ -70,9 +68,8 @@ def test_nodes_that_are_not_drained() -> None:
 
 def test_all_of_a_bundle_comes_with_an_upgrade() -> None:
     """What stays old is a change that the next create_cluster reports."""
-    files = [paths.ROOT / "roles/upgrade_cluster/tasks" / name for name in ("download.yml", "install_binaries.yml")]
-    tasks = [task for file in files for task in yaml.safe_load(file.read_text())[0]["block"]]
-    kinds = {kind for task in tasks for kind in task.get("kubeops.cluster.bundle_install", {}).get("kinds", ())}
+    tasks = role_tasks.below("roles/upgrade_cluster/tasks/*.yml")
+    kinds = {kind for task in tasks if task.module.endswith(".bundle_install") for kind in task.options["kinds"]}
     assert kinds == set(yaml.safe_load(bundle_install.DOCUMENTATION)["options"]["kinds"]["default"])
     assert steps.runtime_socket(host(kubeops_container_runtime="crio")) == {"socket": "/run/crio/crio.sock"}
     assert steps.tools(host()) == {"tools": None, "bin_dir": "/usr/bin", "cni_bin_dir": None}

@@ -1,0 +1,124 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Reads the state of the nodes before each batch, and finds the workers that have died before their turn."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any, TypedDict
+
+from ....module_utils._core import clock
+from ....module_utils._core.finding import some
+from ..._run import fan_out, observed
+from ..._run.control_plane import PATIENCE_SECONDS, ControlPlanes
+from ..._run.host import Host
+from ..._run.inputs import Result
+from ..._run.maintenance import succeeded
+from ..._run.step import COLLECTION, Steps, procedure
+from .upgrade import CONTROL_PLANE, Participants, failed, operation, order, skipped
+
+# A Node stays Ready for 50 s after its last heartbeat (node-monitor-grace-period of kube-controller-manager).
+NOTICE_SECONDS = 60
+# Its pods are replaced this much later (plugin/pkg/admission/defaulttolerationseconds).
+EVICTION_SECONDS = 300
+# The next batch may need such a worker for a quorum, or for the virtual address.
+NEEDED = ("etcd", "load_balancers")
+
+
+class Readiness(TypedDict, total=False):
+    """not_ready, lost_resources: from nodes_ready. dead: all hosts that have died. noticed: when the last one has."""
+
+    not_ready: dict[str, str]
+    lost_resources: str
+    dead: list[str]
+    noticed: float
+    warnings: list[str]
+
+
+def readiness(
+    control_planes: ControlPlanes,
+    host: Host,
+    _options: Result,
+    *,
+    run: Participants,
+    batch: Sequence[str],
+    all_or_none: bool,
+) -> Readiness:
+    """A worker is dead if it is neither Ready nor reachable. One that is only not Ready gets a minute, once.
+
+    batch: the hosts that come next, if any. all_or_none: what comes next was planned for all nodes.
+    """
+    if "gate.nodes" in skipped(host):
+        return {"dead": []}
+    dead, broken = observed.dead(host.variables), failed(host, run)
+
+    def look(without: Sequence[str], timeout: int = 0) -> Result:
+        options = {"nodes": [node for node, name in run["hosts"].items() if name not in without], "timeout": timeout}
+        return succeeded(control_planes.run(f"{COLLECTION}nodes_ready", options, patience=PATIENCE_SECONDS)[1])
+
+    def not_ready(found: Result) -> set[str]:
+        return {run["hosts"][name] for name in found.get("not_ready") or ()}
+
+    found = look(dead)
+    suspects = {*batch, *broken, *not_ready(found)} & (set() if all_or_none else dispensable(host, run, batch))
+    silent = unreachable(control_planes, host, sorted(suspects - {*dead}))
+    if not silent <= not_ready(found):
+        found = clock.watch(lambda: look(dead), lambda seen: silent <= not_ready(seen), NOTICE_SECONDS, 2)
+    died = sorted(silent & not_ready(found))
+    workers = {*run["hosts"].values(), *run["down"]} - {*host.group(CONTROL_PLANE)}
+    if 2 * len([*run["down"], *dead, *died]) >= len(workers):  # an outage, as in settle.down_workers
+        died = []
+    gone = [*dead, *died, *broken]
+    if not_ready(found) - {*gone} - not_ready(host.get(observed.READINESS) or {}):
+        found = look(gone, NOTICE_SECONDS)
+    warning = (
+        f"The {operation(host)} goes on without {some(died)}: neither Ready nor reachable. To catch up, run the same "
+        "playbook when it is Ready again."
+    )
+    return {
+        "not_ready": {
+            name: why for name, why in (found.get("not_ready") or {}).items() if run["hosts"][name] not in gone
+        },
+        "lost_resources": found.get("lost_resources") or "",
+        "dead": [*dead, *died],
+        "noticed": clock.now().timestamp() if died else _noticed(host),
+        "warnings": [warning] if died else [],
+    }
+
+
+def dispensable(host: Host, run: Participants, batch: Sequence[str]) -> set[str]:
+    """The Linux workers that the run may go on without.
+
+    The change may have killed a worker that has had its turn, and without its canary, the change would be untested.
+    """
+    turns = order(host)
+    workers = [name for turn in turns.get("batches", ()) for name in turn]
+    done = workers.index(batch[0]) if batch and batch[0] in workers else 0
+    needed = [name for group in (CONTROL_PLANE, *NEEDED) for name in host.group(group)]
+    return {*run["hosts"].values()} & {*host.group("workers")} - {
+        *workers[: max(done, turns.get("canary", 0))],
+        *needed,
+    }
+
+
+def unreachable(control_planes: ControlPlanes, host: Host, names: Sequence[str]) -> set[str]:
+    """Those of the hosts to which Ansible cannot connect."""
+
+    def reply(name: str) -> Mapping[str, Any]:
+        return {"failed": not control_planes.reaches(name)}
+
+    replies = fan_out.each(names, reply, int(host.get("ansible_forks") or 1))
+    return {name for name in names if replies[name]["failed"]}
+
+
+def replacement_seconds(host: Host) -> int:
+    """How long it may still take until Kubernetes begins to replace the pods of the workers that have died."""
+    return max(0, round(_noticed(host) + EVICTION_SECONDS - clock.now().timestamp()))
+
+
+def _noticed(host: Host) -> float:
+    return float((host.get(observed.READINESS) or {}).get("noticed") or 0)
+
+
+STEPS: Steps = {"rolling_readiness": procedure("rolling_update", readiness)}
