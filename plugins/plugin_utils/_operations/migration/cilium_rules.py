@@ -110,7 +110,10 @@ def obstacles(state: State) -> Iterator[Finding]:
     """Why this cluster cannot begin the change."""
     if state["cilium"]["defined"]:
         message = "an earlier installation of Cilium has left its CRDs, whose objects would misdirect the agents"
-        fix = "delete them: kubectl get crd -o name | grep '/cilium.*cilium.io$' | xargs kubectl delete"
+        fix = (
+            "deleting a CRD deletes its objects, including your own policies. List them, save what you need, and then "
+            "delete Cilium's CRDs: kubectl get -A $(kubectl api-resources -o name --api-group=cilium.io | paste -sd, -)"
+        )
         yield Finding(RULE, ERROR, message, fix, CLUSTER)
 
 

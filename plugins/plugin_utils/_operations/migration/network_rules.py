@@ -136,7 +136,7 @@ def _isolated_dns(state: State, plugin: str) -> Iterator[Finding]:
         if own and not any(own.values()):
             message = f"{plugin} would enforce {some(list(own))}, which denies all {direction.lower()} of CoreDNS"
             also = " and calico-kube-controllers" if plugin == "Calico" else ""
-            fix = f"delete that NetworkPolicy, or add one that allows the traffic of CoreDNS{also}"
+            fix = f"add a NetworkPolicy that allows the traffic of CoreDNS{also}"
             yield Finding("migration.network_policies", ERROR, message, fix, CLUSTER)
 
 
@@ -190,7 +190,11 @@ def _calico(scene: Scene, state: State, entry: Entry) -> Iterator[Finding]:
         yield Finding("migration.calico", ERROR, message, fix, CLUSTER)
     if state["pools"]:
         message = f"an earlier installation of Calico has left the IP pool {state['pools'][0]['cidr']}"
-        fix = "delete its CRDs: kubectl get crd -o name | grep projectcalico.org | xargs kubectl delete"
+        fix = (
+            "deleting a CRD deletes its objects, including your own policies. List them, save what you need, and then "
+            "delete Calico's CRDs: kubectl get -A $(kubectl api-resources -o name --api-group=crd.projectcalico.org "
+            "| paste -sd, -)"
+        )
         yield Finding("migration.calico", ERROR, message, fix, CLUSTER)
     for subnet in map(ip_network, entry["new"]["subnets"]):
         ranges = (ip_network(cidr) for node in state["nodes"].values() for cidr in node["pod_cidrs"])

@@ -23,6 +23,7 @@ APPLY = "kubectl apply --server-side --force-conflicts -f"
 OPERATOR_CRDS = {(3, 30): "operator-crds.yaml", (3, 32): "v1_crd_projectcalico_org.yaml"}
 NEW_UIDS_SINCE = (3, 28)
 OPERATOR_NAMESPACE = "calico-system"
+CILIUM_GUIDE = "https://docs.cilium.io/en/stable/operations/upgrade/"
 
 
 def gate(networks: Sequence[Network], origin: Minor, target: Minor) -> Verdict:
@@ -50,7 +51,7 @@ def _findings(network: Network, origin: Minor, target: Minor) -> Iterator[Findin
     for move in compatibility.moves(name, version, origin, target):
         fix = f"check {SOURCES[name]} for a release that is"
         if move.to:
-            fix = (_calico if name == "Calico" else _cilium)(move, network["namespace"])
+            fix = _calico(move, network["namespace"]) if name == "Calico" else _cilium(move)
         yield Obstacle(RULE, WARNING, _untested(name, move.origin, move.before), fix, ("cluster",), since=move.before)
 
 
@@ -86,18 +87,12 @@ def _calico(move: Move, namespace: str) -> str:
     )
 
 
-def _cilium(move: Move, namespace: str) -> str:
-    """Cilium supports only upgrades to the next minor version (https://docs.cilium.io/en/stable/operations/upgrade/)."""
+def _cilium(move: Move) -> str:
+    """Cilium supports only upgrades to the next minor version."""
     first, last = numbers(move.origin)[:2], numbers(move.to)[:2]
-    helm = f"helm upgrade cilium cilium --repo https://helm.cilium.io -n {namespace} --reset-then-reuse-values --wait"
-    return "\n".join(
-        [
-            f"upgrade Cilium to {move.to} right before this step, one minor version at a time, and read each one's "
-            "upgrade notes. With kubeops_cni: cilium, set version in kubeops_cilium and run create_cluster; otherwise:",
-            *(
-                f"{helm} --version {release}"
-                for release in compatibility.PATCHES["Cilium"]
-                if first < numbers(release)[:2] <= last
-            ),
-        ]
+    releases = [release for release in compatibility.PATCHES["Cilium"] if first < numbers(release)[:2] <= last]
+    return (
+        f"upgrade Cilium to {', then '.join(releases)} right before this step, and read each one's upgrade notes. With "
+        "kubeops_cni: cilium, set version in kubeops_cilium and run create_cluster. Otherwise follow Cilium's guide, "
+        f"which begins with a pre-flight check: {CILIUM_GUIDE}"
     )

@@ -62,7 +62,6 @@ def test_moves(name: str, version: str, origin: int, target: int, expected: dict
             ["v3.29.7/manifests/tigera-operator.yaml", "=30m", "typha --timeout=10m"],
         ),
         ("Calico", "v3.27.3", "kube-system", ["v3.29.7/manifests/calico.yaml", "upgrade.yaml", "calico-node"]),
-        ("Cilium", "v1.14.2", "kube-system", ["1.15.19", "1.16.19", "1.17.18"]),
     ],
 )
 def test_commands_of_a_move(name: str, version: str, namespace: str, expected: list[str]) -> None:
@@ -70,6 +69,12 @@ def test_commands_of_a_move(name: str, version: str, namespace: str, expected: l
     (found,) = network.gates(cluster, Minor(1, 32), Minor(1, 29))[0].findings
     commands = found.fix.splitlines()[1:]
     assert len(commands) == len(expected) and all(map(str.endswith, commands, expected))
+
+
+def test_cilium_is_upgraded_one_minor_version_at_a_time() -> None:
+    cluster = {"pod_networks": [{"name": "Cilium", "version": "v1.14.2", "namespace": "kube-system"}]}
+    (found,) = network.gates(cluster, Minor(1, 32), Minor(1, 29))[0].findings
+    assert "to 1.15.19, then 1.16.19, then 1.17.18 " in found.fix and "helm upgrade" not in found.fix
 
 
 @pytest.mark.parametrize(
