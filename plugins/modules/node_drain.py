@@ -73,6 +73,11 @@ options:
     description: Whether to evict pods that no controller recreates.
     type: bool
     default: false
+  keep_last_replica:
+    description: Whether to fail after O(timeout), instead of evicting the last ready one of a workload's replicas.
+    type: bool
+    default: false
+    version_added: 2.0.0
   grace_period:
     description: Termination grace period in seconds. -1 uses the pod's own.
     type: int
@@ -249,6 +254,7 @@ def main() -> None:
             "reason": {"type": "str", "default": "kubeops.cluster"},
             "delete_empty_dir": {"type": "bool", "default": False},
             "evict_unmanaged": {"type": "bool", "default": False},
+            "keep_last_replica": {"type": "bool", "default": False},
             "grace_period": {"type": "int", "default": -1},
             "timeout": {"type": "int", "default": 300},
             "settle_timeout": {"type": "int", "default": 60},
@@ -397,7 +403,7 @@ def _drained(module: AnsibleModule, client: api.ApiClient, names: list[str]) -> 
     plans = {node.name: plan.drain(node, leaving) for node, leaving in pods.items()}
     warnings = _await_conditions(module, client, names, fresh=True)
     recorded = _record(module, client, names)
-    limits = act.Limits(params["grace_period"], float(params["timeout"]))
+    limits = act.Limits(params["grace_period"], float(params["timeout"]), params["keep_last_replica"])
     due = () if module.check_mode else names
     drained = {name: act.drain(client, name, params["reason"], limits, params["beside"]) for name in due}
     warnings += [predict.came_back(name, result.returned) for name, result in drained.items() if result.returned]

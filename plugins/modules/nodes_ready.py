@@ -68,13 +68,16 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._core import clock
+from ..module_utils._core import clock, timestamps
 from ..module_utils._core.module_call import run_module
 from ..module_utils._kube import api_object, workload
 from ..module_utils._kube.api import ApiClient, admin, object_path
 from ..module_utils._kube.drain import extended
 
 POLL_SECONDS = 2.0
+LEASES = object_path("leases", "", "kube-node-lease", "coordination.k8s.io/v1")
+# A kubelet renews its Lease every 10 seconds.
+OVERDUE_SECONDS = 20
 
 
 def not_ready(
@@ -96,6 +99,14 @@ def _condition(item: Mapping[str, Any]) -> str:
 def _lacking(item: Mapping[str, Any], resources: Sequence[str]) -> str:
     allocatable = item["status"].get("allocatable") or {}
     return ", ".join(f"it has no allocatable {name}" for name in resources if allocatable.get(name, "0") == "0")
+
+
+def overdue(client: ApiClient, wanted: Sequence[str]) -> list[str]:
+    """The nodes whose heartbeat is late. They may still be Ready."""
+    leases = client.each(LEASES, ("metadata.name", "spec.renewTime")) if wanted else ()
+    renewed = {lease["metadata"]["name"]: lease.get("spec", {}).get("renewTime") for lease in leases}
+    ages = {name: clock.now() - timestamps.moment(time) for name in wanted if (time := renewed.get(name))}
+    return [name for name, age in ages.items() if age.total_seconds() > OVERDUE_SECONDS]
 
 
 def not_rolled_out(client: ApiClient, workloads: Iterable[Mapping[str, str]]) -> dict[str, str]:
@@ -136,7 +147,8 @@ def run(module: AnsibleModule) -> dict[str, Any]:
         timeout = 0 if module.check_mode else module.params["timeout"]
         found = settled(client, module.params["nodes"], timeout, module.params["workloads"], module.params["resources"])
         lost = extended.stop(client.items(object_path("nodes", ""))) if module.params["nodes"] else None
-        return {"changed": False, "not_ready": found, "lost_resources": str(lost or "")}
+        late = overdue(client, module.params["nodes"])
+        return {"changed": False, "not_ready": found, "overdue": late, "lost_resources": str(lost or "")}
 
 
 def main() -> None:

@@ -87,7 +87,8 @@ def test_an_upgrade_goes_on_without_a_worker_that_dies(cluster: Cluster, version
 def test_a_later_upgrade_catches_it_up(cluster: Cluster, version: str) -> None:
     start(cluster)
     cluster.version = version
-    assert set(succeeds(cluster, playbook="upgrade_cluster").changed_hosts) - {"cp1"} == {DEAD}
+    run = succeeds(cluster, playbook="upgrade_cluster", upgrade_cluster_verify_depth="quick")
+    assert set(run.changed_hosts) - {"cp1"} == {DEAD}
     cluster.assert_healthy(NODES)
 
 

@@ -42,11 +42,12 @@ class Limits:
 
     A workload's last ready replica waits for a replacement for at most half of the timeout: the replacement may be
     unable to start while the old pod runs, for example because they share a volume. Operators wait for a switchover
-    for at most a quarter of it.
+    for at most a quarter of it. keeps_last: such a replica is never evicted, so the drain fails instead.
     """
 
     grace: int = -1
     timeout: float = 300.0
+    keeps_last: bool = False
 
 
 @dataclass(frozen=True)
@@ -167,7 +168,7 @@ def evict_all(api: ApiClient, found: model.Node, limits: Limits, beside: Iterabl
         served.update(map(plan.controller, late))
         left = [pod for pod in present if pod.uid in due]
         here = [pod for pod in left if not pod.deleting]
-        pods = _replicas(api, here, draining, spec_of) if clock.monotonic() < patience else []
+        pods = _replicas(api, here, draining, spec_of) if limits.keeps_last or clock.monotonic() < patience else []
         several.update(plan.replicated(pods))
         # A replacement that came back stays, so it serves as well as one on another node.
         serving = {pod.workload for pod in present if pod.uid not in due and pod.ready and not pod.deleting}

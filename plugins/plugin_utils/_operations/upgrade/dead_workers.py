@@ -12,27 +12,33 @@ from ....module_utils._core import clock
 from ....module_utils._core.finding import some
 from ..._run import fan_out, observed
 from ..._run.control_plane import PATIENCE_SECONDS, ControlPlanes
-from ..._run.host import Host
+from ..._run.host import WINDOWS, Host, unique
 from ..._run.inputs import Result
 from ..._run.maintenance import succeeded
 from ..._run.step import COLLECTION, Steps, procedure
 from .upgrade import CONTROL_PLANE, Participants, failed, operation, order, skipped
 
-# A Node stays Ready for 50 s after its last heartbeat (node-monitor-grace-period of kube-controller-manager).
-NOTICE_SECONDS = 60
+# A Node stays Ready for 50 s after its last heartbeat (node-monitor-grace-period of kube-controller-manager). That
+# time begins again when the controller manager has restarted, and has been elected.
+NOTICE_SECONDS = 120
 # Its pods are replaced this much later (plugin/pkg/admission/defaulttolerationseconds).
 EVICTION_SECONDS = 300
+RETURN_SECONDS = 60
 # The next batch may need such a worker for a quorum, or for the virtual address.
 NEEDED = ("etcd", "load_balancers")
 
 
 class Readiness(TypedDict, total=False):
-    """not_ready, lost_resources: from nodes_ready. dead: all hosts that have died. noticed: when the last one has."""
+    """not_ready, lost_resources: from nodes_ready. dead: all hosts that have died. noticed: when the last one has.
+
+    begun: the hosts whose turn has come in this run.
+    """
 
     not_ready: dict[str, str]
     lost_resources: str
     dead: list[str]
     noticed: float
+    begun: list[str]
     warnings: list[str]
 
 
@@ -51,7 +57,8 @@ def readiness(
     """
     if "gate.nodes" in skipped(host):
         return {"dead": []}
-    dead, broken = observed.dead(host.variables), failed(host, run)
+    earlier = host.get(observed.READINESS) or {}
+    dead, broken, begun = observed.dead(host.variables), failed(host, run), earlier.get("begun") or ()
 
     def look(without: Sequence[str], timeout: int = 0) -> Result:
         options = {"nodes": [node for node, name in run["hosts"].items() if name not in without], "timeout": timeout}
@@ -61,7 +68,8 @@ def readiness(
         return {run["hosts"][name] for name in found.get("not_ready") or ()}
 
     found = look(dead)
-    suspects = {*batch, *broken, *not_ready(found)} & (set() if all_or_none else dispensable(host, run, batch))
+    suspects = {*batch, *broken, *not_ready(found), *(run["hosts"][name] for name in found.get("overdue") or ())}
+    suspects &= set() if all_or_none else dispensable(host, begun)
     silent = unreachable(control_planes, host, sorted(suspects - {*dead}))
     if not silent <= not_ready(found):
         found = clock.watch(lambda: look(dead), lambda seen: silent <= not_ready(seen), NOTICE_SECONDS, 2)
@@ -70,8 +78,8 @@ def readiness(
     if 2 * len([*run["down"], *dead, *died]) >= len(workers):  # an outage, as in settle.down_workers
         died = []
     gone = [*dead, *died, *broken]
-    if not_ready(found) - {*gone} - not_ready(host.get(observed.READINESS) or {}):
-        found = look(gone, NOTICE_SECONDS)
+    if not_ready(found) - {*gone} - not_ready(earlier):
+        found = look(gone, RETURN_SECONDS)
     warning = (
         f"The {operation(host)} goes on without {some(died)}: neither Ready nor reachable. To catch up, run the same "
         "playbook when it is Ready again."
@@ -83,23 +91,20 @@ def readiness(
         "lost_resources": found.get("lost_resources") or "",
         "dead": [*dead, *died],
         "noticed": clock.now().timestamp() if died else _noticed(host),
+        "begun": unique(begun, batch),
         "warnings": [warning] if died else [],
     }
 
 
-def dispensable(host: Host, run: Participants, batch: Sequence[str]) -> set[str]:
-    """The Linux workers that the run may go on without.
+def dispensable(host: Host, begun: Sequence[str]) -> set[str]:
+    """The Linux workers that the run may go on without: those that still wait for their first turn.
 
-    The change may have killed a worker that has had its turn, and without its canary, the change would be untested.
+    The change may have killed one that has it already, also from an earlier run. Without a canary, it is untested.
     """
     turns = order(host)
     workers = [name for turn in turns.get("batches", ()) for name in turn]
-    done = workers.index(batch[0]) if batch and batch[0] in workers else 0
-    needed = [name for group in (CONTROL_PLANE, *NEEDED) for name in host.group(group)]
-    return {*run["hosts"].values()} & {*host.group("workers")} - {
-        *workers[: max(done, turns.get("canary", 0))],
-        *needed,
-    }
+    needed = [name for group in NEEDED for name in host.group(group)]
+    return {*workers[turns.get("canary", 0) :]} - {*begun, *needed, *host.group(WINDOWS)}
 
 
 def unreachable(control_planes: ControlPlanes, host: Host, names: Sequence[str]) -> set[str]:

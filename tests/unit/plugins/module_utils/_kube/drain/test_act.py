@@ -136,6 +136,15 @@ def test_a_pod_on_a_dead_node_does_not_delay_a_single_replica(
     assert seen.evicted_at == [evicted_at]
 
 
+def test_a_drain_may_fail_instead_of_evicting_the_last_replica(monkeypatch: pytest.MonkeyPatch) -> None:
+    seen = Simulated(("w1", "w1"), "")
+    simulate(monkeypatch, seen)
+    api: Any = seen
+    with pytest.raises(KubeopsError, match="waiting for a replica"):
+        act.evict_all(api, W1, act.Limits(timeout=100.0, keeps_last=True))
+    assert (seen.evicted_at, seen.least) == ([0.0], 1)
+
+
 def test_an_eviction_that_is_refused_is_asked_for_again(monkeypatch: pytest.MonkeyPatch) -> None:
     seen = Simulated(("w1",), "w2", refuses_until=30.0)
     simulate(monkeypatch, seen)

@@ -29,7 +29,8 @@ class Cluster:
         self.ready_for -= 1
         names = [name for name in options["nodes"] if RUN["hosts"][name] in self.not_ready and self.ready_for < 0]
         self.waits += [options["timeout"]] if names and options["timeout"] else []
-        return "cp1", {"not_ready": dict.fromkeys(names, "Ready is Unknown")}
+        overdue = [name for name in options["nodes"] if RUN["hosts"][name] in self.not_ready]
+        return "cp1", {"not_ready": dict.fromkeys(names, "Ready is Unknown"), "overdue": overdue}
 
     def reaches(self, name: str) -> bool:
         return name not in self.unreachable
@@ -37,7 +38,7 @@ class Cluster:
 
 def checked(cluster: Cluster, batch: str = "w2 w3", *, all_or_none: bool = False, **given: Any) -> tuple[Any, str]:
     """The result of the check, and why the run stops after it."""
-    given = {"upgrade_cluster_max_fail": 0, "upgrade_cluster_group": "workers", **given}
+    given = {"upgrade_cluster_max_fail": 0, "upgrade_cluster_group": "workers", READINESS: {"begun": ["w1"]}, **given}
     found = dead_workers.readiness(cluster, host(**given), {}, run=RUN, batch=batch.split(), all_or_none=all_or_none)
     return found, refused(upgrade.refuse_broken, host(**{**given, READINESS: found}), RUN, found, batch.split())
 
@@ -49,12 +50,13 @@ def test_a_dead_worker_is_named_once_and_not_waited_for(name: str) -> None:
     assert (found["dead"], stop) == ([name], "") and f"goes on without {name}" in found["warnings"][0]
     later, stop = checked(cluster, "w4", **{READINESS: found})
     assert (later["dead"], later["warnings"], later["noticed"]) == ([name], [], found["noticed"])
-    assert (stop, cluster.waits) == ("", [])
+    assert (stop, cluster.waits, later["begun"]) == ("", [], ["w1", "w2", "w3", "w4"])
 
 
-def test_a_worker_of_the_batch_whose_node_is_still_ready(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_worker_whose_node_is_still_ready(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(clock.time, "sleep", lambda _seconds: None)
     assert checked(Cluster("w3", "w3", ready_for=3))[0]["dead"] == ["w3"]
+    assert checked(Cluster("w5", "w5", ready_for=3))[0]["dead"] == ["w5"], "its Lease shows it"
     monkeypatch.setattr(dead_workers, "NOTICE_SECONDS", 0)
     assert checked(Cluster("", "w3"))[0]["dead"] == [], "only its SSH server is down"
 
@@ -70,13 +72,25 @@ def test_a_worker_that_died_in_a_download() -> None:
     [
         ("w5", "", {}),
         ("w1", "w1", {}),
+        ("w1", "w1", {"batch": "cp1", "upgrade_cluster_group": "control_plane"}),
+        ("w1", "w1", {READINESS: {}, "plan_upgrade_result": planned(batches=[["w2", "w3"]])}),
         ("cp2", "cp2", {}),
         ("w3 w4 w5", "w3 w4 w5", {}),
-        ("w1", "w1", {"batch": "w1", "plan_upgrade_result": planned(canary=1)}),
+        ("w1", "w1", {"batch": "w1", READINESS: {}, "plan_upgrade_result": planned(canary=1)}),
         ("w5", "w5", {"all_or_none": True}),
         ("w5", "w5", {"groups": {"control_plane": CONTROL_PLANES, "workers": WORKERS, "etcd": ["w4", "w5"]}}),
     ],
-    ids=["reachable", "changed", "control plane", "outage", "canary", "before a migration", "etcd member"],
+    ids=[
+        "reachable",
+        "changed",
+        "in the last step",
+        "by the last run",
+        "control plane",
+        "outage",
+        "canary",
+        "before a migration",
+        "etcd member",
+    ],
 )
 def test_other_nodes_get_a_minute_and_then_stop_the_run(
     not_ready: str, unreachable: str, given: dict[str, Any]
@@ -103,7 +117,7 @@ def test_a_dead_worker_counts_as_unavailable() -> None:
     assert "more than 2 workers unavailable" in checked(Cluster("w5", "w5"), **most)[1]
 
 
-@pytest.mark.parametrize(("ago", "timeout"), [(100, 700), (400, 300)])
+@pytest.mark.parametrize(("ago", "timeout"), [(100, 500), (400, 300)])
 def test_a_drain_outlasts_the_replacement_of_the_dead_workers_pods(ago: int, timeout: int) -> None:
     given = {
         f"upgrade_cluster_{name}": None for name in ("delete_empty_dir", "evict_unmanaged", "wait_for", "wait_timeout")
@@ -111,6 +125,7 @@ def test_a_drain_outlasts_the_replacement_of_the_dead_workers_pods(ago: int, tim
     here = host(
         upgrade_cluster_drain="true",
         upgrade_cluster_drain_timeout="300",
-        **{**given, READINESS: {"noticed": clock.now().timestamp() - ago}},
+        **{**given, READINESS: {"dead": ["w5"], "noticed": clock.now().timestamp() - ago}},
     )
-    assert upgrade_steps.drain(here, batch=["cp1"])["timeout"] == timeout
+    options = upgrade_steps.drain(here, batch=["cp1"])
+    assert (options["timeout"], options["keep_last_replica"]) == (timeout, True)
