@@ -234,9 +234,9 @@ def _left_in_api(cluster: Cluster, old: Network, new: Network) -> list[str]:
     ]
     left = traces("\n".join([names, *keys]), old, new) + [key for key in keys if "migrat" in key]
     if old.subnet != new.subnet:
-        contents = cluster.kubectl(
-            "cp1", f"get configmaps,daemonsets -A --field-selector metadata.name!={load.NAME} -o yaml"
-        )
+        # The record of past runs quotes their plans.
+        others = f"metadata.name!={load.NAME},metadata.name!=kubeops-runs"
+        contents = cluster.kubectl("cp1", f"get configmaps,daemonsets -A --field-selector {others} -o yaml")
         # The old IP pool stays in use as a part of a larger subnet.
         if new.cni == "calico" and not ipaddress.ip_network(old.subnet).overlaps(ipaddress.ip_network(new.subnet)):
             contents += cluster.kubectl("cp1", f"get {CALICO_KINDS} -o yaml")
