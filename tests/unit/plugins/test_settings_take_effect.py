@@ -192,7 +192,7 @@ def test_a_second_pod_network(daemon_sets: list[str], plugin: str, refused: bool
     running = installed.networks({"metadata": {"name": name}} for name in daemon_sets)
     seen = Observed(inventory({"kubeops_cni": plugin}), AROUND, {}, live_networks=running)
     assert [one.level for one in rules_cni.second_network(seen, Thresholds())] == ["error"] * refused
-    named = ["migrate_cluster" in one.fix for one in rules_cni.second_network(seen, Thresholds())]
+    named = [rules_cni.MIGRATE in one.fix for one in rules_cni.second_network(seen, Thresholds())]
     assert named == [plugin == "calico"] * refused
 
 
