@@ -32,6 +32,8 @@ description:
   - Uses the Eviction API, which respects PodDisruptionBudgets. Static pods and DaemonSet pods are not evicted.
   - The last ready replica of a workload is evicted only after another one is ready on a node that is not being drained,
     even without a budget. This wait takes at most half of O(timeout), and is skipped if no other node is schedulable.
+  - If another replica is on a node that is down, the last ready one is never evicted. Nor is a pod that its StatefulSet
+    would not recreate while that node is down. For pods with a PodDisruptionBudget, only the budget decides.
   - See U(https://kubernetes.io/docs/tasks/administer-cluster/safely-drain-node/).
 extends_documentation_fragment: kubeops.cluster.attributes.changes
 options:
@@ -73,11 +75,6 @@ options:
     description: Whether to evict pods that no controller recreates.
     type: bool
     default: false
-  keep_last_replica:
-    description: Whether to fail after O(timeout), instead of evicting the last ready one of a workload's replicas.
-    type: bool
-    default: false
-    version_added: 2.0.0
   grace_period:
     description: Termination grace period in seconds. -1 uses the pod's own.
     type: int
@@ -254,7 +251,6 @@ def main() -> None:
             "reason": {"type": "str", "default": "kubeops.cluster"},
             "delete_empty_dir": {"type": "bool", "default": False},
             "evict_unmanaged": {"type": "bool", "default": False},
-            "keep_last_replica": {"type": "bool", "default": False},
             "grace_period": {"type": "int", "default": -1},
             "timeout": {"type": "int", "default": 300},
             "settle_timeout": {"type": "int", "default": 60},
@@ -403,7 +399,7 @@ def _drained(module: AnsibleModule, client: api.ApiClient, names: list[str]) -> 
     plans = {node.name: plan.drain(node, leaving) for node, leaving in pods.items()}
     warnings = _await_conditions(module, client, names, fresh=True)
     recorded = _record(module, client, names)
-    limits = act.Limits(params["grace_period"], float(params["timeout"]), params["keep_last_replica"])
+    limits = act.Limits(params["grace_period"], float(params["timeout"]))
     due = () if module.check_mode else names
     drained = {name: act.drain(client, name, params["reason"], limits, params["beside"]) for name in due}
     warnings += [predict.came_back(name, result.returned) for name, result in drained.items() if result.returned]

@@ -74,6 +74,7 @@ drain.budget_batch: the batch evicts more pods than a PodDisruptionBudget allows
 drain.budget_deadlock: a PodDisruptionBudget does not allow the eviction of a pod
 drain.extended_resources: evicted pods need extended resources, such as GPUs, that other nodes do not have
 drain.local_volume: a bound PersistentVolume exists only on the nodes that are drained
+drain.node_down: a workload cannot spare a pod, because another of its replicas is on a node that is down
 duplicate_manifests: a static pod has several manifests
 etcd_setting: etcd_settings has an invalid setting
 job.admission: a policy, webhook, quota or admission plugin rejects what the cluster needs

@@ -20,7 +20,7 @@ from ..._kube.api import ApiClient, config_map_data, object_path
 from ..._kube.drain import capacity
 from ..._kube.drain import facts as drain_facts
 from ..._kube.drain import model as drain_model
-from ..._kube.drain.act import BUDGETS
+from ..._kube.drain.act import BUDGETS, needed_in_cluster
 from ..._kube.fields import below
 from ..._kube.static_pod import image_tag
 from ..._kubeadm import by_hand, cluster_configuration, lock_record, output, own_etcd, stored_configuration
@@ -136,6 +136,7 @@ def _applications(api: state.ClusterState, *, with_capacity: bool) -> dict[str, 
     pods = api.items(object_path("pods", ""), POD_FIELDS)
     volumes = api.items(object_path("persistentvolumes", ""), ("spec", "status.phase"))
     budgets = api.items(BUDGETS, ("metadata.ownerReferences", "spec", "status"))
+    needed = needed_in_cluster(api, api.nodes(), map(drain_model.pod, pods), volumes, map(drain_model.budget, budgets))
     return {
         "removed_volumes": breaking.removed_volumes(pods, volumes),
         "cloud_controllers": cloud_controllers(pods),
@@ -143,7 +144,7 @@ def _applications(api: state.ClusterState, *, with_capacity: bool) -> dict[str, 
         "selinux_conflicts": _selinux_conflicts(api, pods, volumes),
         "pod_networks": compatibility.installed(pods),
         "evicted_pods": dict(Counter(filter(None, map(_drained, pods)))),
-        "drain": drain_facts.summary(api.nodes(), pods, budgets),
+        "drain": drain_facts.summary(api.nodes(), pods, budgets, needed),
         **({"capacity": capacity.summary(api.nodes(), pods, budgets, volumes)} if with_capacity else {}),
     }
 

@@ -16,7 +16,8 @@ from urllib.parse import quote
 from ..._core import clock
 from ..._core.errors import KubeopsError
 from ..api import MERGE_PATCH, PAGE, ApiClient, object_path
-from . import extended, extended_guard, model, plan, predict, storage
+from . import down_nodes, extended, extended_guard, model, plan, predict, storage
+from .down_nodes import Needed
 from .predict import Seen
 
 POLL_SECONDS = 1.0
@@ -25,6 +26,8 @@ RETURN_SECONDS = 2.0
 PODS = "/api/v1/pods"
 BUDGETS = "/apis/policy/v1/poddisruptionbudgets"
 NODES = object_path("nodes", "")
+VOLUMES = object_path("persistentvolumes", "")
+STATEFUL_SETS = "/apis/apps/v1/statefulsets"
 # The page size of a search that usually ends with one of the first objects.
 FEW = 4
 # Controllers with a selector for their pods, in apps/v1.
@@ -41,13 +44,12 @@ class Limits:
     """grace: termination grace period in seconds, -1 for the pod's own. timeout: seconds until all pods have left.
 
     A workload's last ready replica waits for a replacement for at most half of the timeout: the replacement may be
-    unable to start while the old pod runs, for example because they share a volume. Operators wait for a switchover
-    for at most a quarter of it. keeps_last: such a replica is never evicted, so the drain fails instead.
+    unable to start while the old pod runs, for example because they share a volume. It waits to the end if a node that
+    is down has taken another replica. Operators wait for a switchover for at most a quarter of the timeout.
     """
 
     grace: int = -1
     timeout: float = 300.0
-    keeps_last: bool = False
 
 
 @dataclass(frozen=True)
@@ -62,18 +64,38 @@ def observe(api: ApiClient) -> Seen:
     """Read all nodes, budgets, pods and PersistentVolumes."""
     nodes = api.items(NODES, ("metadata", "spec", "status.conditions", "status.allocatable"))
     pods = tuple(map(model.pod, api.each(PODS)))
+    budgets = tuple(map(model.budget, api.each(BUDGETS)))
+    volumes = api.items(VOLUMES, storage.VOLUME_FIELDS)
     return Seen(
         nodes=tuple(map(model.node, nodes)),
         pods=pods,
-        budgets=tuple(map(model.budget, api.each(BUDGETS))),
-        volumes=tuple(storage.local_volumes(api.each(object_path("persistentvolumes", "")), nodes, pods)),
+        budgets=budgets,
+        volumes=tuple(storage.local_volumes(volumes, nodes, pods)),
+        needed=tuple(needed_in_cluster(api, nodes, pods, volumes, budgets)),
     )
 
 
+def needed_in_cluster(
+    api: ApiClient,
+    nodes: Sequence[storage.Item],
+    pods: Iterable[model.Pod],
+    volumes: Iterable[storage.Item],
+    budgets: Iterable[model.Budget],
+) -> list[Needed]:
+    """Return the pods that have to stay because of nodes that are down. It may read all StatefulSets."""
+    down = {found.name for found in map(model.node, nodes) if not found.ready}
+    if not down:
+        return []
+    known, sets = list(pods), model.stateful_sets(api.each(STATEFUL_SETS))
+    return down_nodes.needed(known, down, sets, storage.local_volumes(volumes, nodes, known), budgets)
+
+
 def surely_drainable(api: ApiClient, names: Collection[str], accepted: predict.Accepted) -> bool:
-    """Tell from the pods of these nodes alone that nothing blocks their drain for good. If not, observe() decides."""
+    """Tell from the workloads of these nodes that nothing blocks their drain for good. If not, observe() decides."""
     pods = [pod for name in names for pod in leaving(api, name)]
-    seen = Seen(tuple(_takers(api, names)), tuple(pods), tuple(_budgets_in(api, {pod.namespace for pod in pods})))
+    budgets = _budgets_in(api, {pod.namespace for pod in pods})
+    needed = _needed(api, list(_pods_of_degraded_sets(api, pods)))
+    seen = Seen(tuple(_takers(api, names)), tuple(pods), tuple(budgets), needed=tuple(needed))
     found = predict.blockers(seen, [list(names)], accepted)
     return all(blocker.passing for blocker in found) and not predict.depends_on_other_pods(seen)
 
@@ -156,10 +178,9 @@ def evict_all(api: ApiClient, found: model.Node, limits: Limits, beside: Iterabl
     draining, began = {name, *beside}, clock.monotonic()
     patience = began + limits.timeout / 2 if _takers(api, draining) else began
     gone: dict[str, None] = {}
-    several: set[str] = set()
     refused: dict[str, str] = {}
     switching = _switchovers(api, draining, first)
-    spec_of = cache(partial(_spec, api))
+    last = _LastReplicas(api, draining, patience)
 
     def evict_round() -> list[model.Pod]:
         present = leaving(api, name)
@@ -168,11 +189,9 @@ def evict_all(api: ApiClient, found: model.Node, limits: Limits, beside: Iterabl
         served.update(map(plan.controller, late))
         left = [pod for pod in present if pod.uid in due]
         here = [pod for pod in left if not pod.deleting]
-        pods = _replicas(api, here, draining, spec_of) if limits.keeps_last or clock.monotonic() < patience else []
-        several.update(plan.replicated(pods))
         # A replacement that came back stays, so it serves as well as one on another node.
         serving = {pod.workload for pod in present if pod.uid not in due and pod.ready and not pod.deleting}
-        kept = plan.kept_back(here, pods, draining, several - serving)
+        kept = last.kept(here, serving)
         if switching and clock.monotonic() < began + limits.timeout / 4:
             kept.update(plan.possible_operators(here, _unfinished(api, switching, draining)))
         refused.clear()
@@ -182,8 +201,78 @@ def evict_all(api: ApiClient, found: model.Node, limits: Limits, beside: Iterabl
 
     left = clock.watch(evict_round, operator.not_, limits.timeout, POLL_SECONDS)
     if left:
-        raise _timed_out(name, left, refused, _budgets_in(api, {pod.namespace for pod in left}), limits)
+        budgets = _budgets_in(api, {pod.namespace for pod in left})
+        fixes = [last.needed[pod.key].fix for pod in left if pod.key in last.needed and not pod.deleting]
+        raise _timed_out(name, left, refused, budgets, limits, fixes)
     return Drained(list(gone), _returned(api, name, first))
+
+
+class _LastReplicas:
+    """The last ready replicas of one drain. After patience, only those in needed wait any longer."""
+
+    def __init__(self, api: ApiClient, draining: Collection[str], patience: float) -> None:
+        self.needed: dict[str, Needed] = {}
+        self._api, self._draining, self._patience = api, draining, patience
+        self._spec_of = cache(partial(_spec, api))
+        self._several: set[str] = set()
+        self._replaced: set[str] | None = None
+        self._judged: set[str] = set()
+
+    def kept(self, here: Sequence[model.Pod], serving: set[str]) -> dict[str, str]:
+        """Return the pods that are not evicted now, by key with the reason. serving: workloads that need no wait."""
+        pods = _replicas(self._api, here, self._draining, self._spec_of)
+        self._several.update(plan.replicated(pods))
+        if self._replaced is None:  # later, an unready pod may be the replacement of one that this drain has evicted
+            self._replaced = down_nodes.replaced(pods)
+        kept = plan.kept_back(here, pods, self._draining, self._several - serving)
+        if clock.monotonic() < self._patience:
+            return kept
+        # Each is judged once, as if the other ready replicas had left already.
+        due = {pod.workload for pod in here if pod.key in kept and pod.key not in self._judged}
+        rest = [pod for pod in pods if pod.workload in due and (pod.key in kept or not pod.ready)]
+        found = _needed(self._api, [pod for pod in rest if pod.key not in self._replaced])
+        self.needed.update({entry.pod: entry for entry in found})
+        self._judged.update(kept)
+        return {key: f"it {self.needed[key].reason}" for key in kept if key in self.needed}
+
+
+def _needed(api: ApiClient, pods: Sequence[model.Pod]) -> list[Needed]:
+    """Like needed_in_cluster, for the pods of a few workloads. It reads only what their unready pods depend on."""
+    names = sorted({pod.node for pod in pods if pod.node and not pod.ready})
+    volumes = [item for pod in pods if not pod.node for item in _pinned_volumes(api, pod)]
+    nodes = (
+        api.items(NODES, ("metadata.labels", "status.conditions"))
+        if volumes
+        else [item for name in names if (item := api.get(object_path("nodes", name)))]
+    )
+    down = {found.name for found in map(model.node, nodes) if not found.ready}
+    if not down:
+        return []
+    sets, budgets = model.stateful_sets(_sets_of(api, pods)), _budgets_in(api, {pod.namespace for pod in pods})
+    return down_nodes.needed(pods, down, sets, storage.local_volumes(volumes, nodes, pods), budgets)
+
+
+def _pinned_volumes(api: ApiClient, pod: model.Pod) -> Iterator[storage.Item]:
+    """Read the pod's PersistentVolumes that have a node affinity."""
+    for claim in pod.claims:
+        bound = (api.get(object_path("persistentvolumeclaims", claim, pod.namespace)) or {}).get("spec", {})
+        found = api.get(object_path("persistentvolumes", bound["volumeName"])) if bound.get("volumeName") else None
+        if found and "nodeAffinity" in found["spec"]:
+            yield found
+
+
+def _sets_of(api: ApiClient, pods: Iterable[model.Pod]) -> Iterator[dict[str, Any]]:
+    owners = {(pod.namespace, pod.owner) for pod in pods if pod.owner.startswith("StatefulSet/")}
+    return filter(None, (_controller(api, *owner) for owner in sorted(owners)))
+
+
+def _pods_of_degraded_sets(api: ApiClient, pods: Iterable[model.Pod]) -> Iterator[model.Pod]:
+    """Read all pods of these pods' StatefulSets that lack a replica. Other controllers may still replace theirs."""
+    for item in _sets_of(api, pods):
+        if item.get("status", {}).get("readyReplicas", 0) < item["spec"]["replicas"]:
+            namespace, owner = item["metadata"]["namespace"], f"StatefulSet/{item['metadata']['name']}"
+            found = map(model.pod, api.each(_selected(namespace, _selector(item["spec"]))))
+            yield from (pod for pod in found if pod.owner == owner)
 
 
 def _returned(api: ApiClient, name: str, evicted: Iterable[model.Pod]) -> list[str]:
@@ -236,8 +325,7 @@ def _replicas(
             searches.setdefault((pod.namespace, _selector(spec)), set()).add(pod.workload)
     found = {pod.uid: pod for pod in pods}
     for (namespace, labels), workloads in searches.items():
-        path = object_path("pods", "", namespace) + (f"?labelSelector={quote(labels, safe='')}" if labels else "")
-        for pod in map(model.pod, api.each(path, page=FEW if labels else PAGE)):
+        for pod in map(model.pod, api.each(_selected(namespace, labels), page=FEW if labels else PAGE)):
             found[pod.uid] = pod
             if pod.ready and not (pod.deleting or pod.finished or pod.node in draining):
                 workloads.discard(pod.workload)
@@ -246,10 +334,18 @@ def _replicas(
     return list(found.values())
 
 
+def _selected(namespace: str, labels: str) -> str:
+    return object_path("pods", "", namespace) + (f"?labelSelector={quote(labels, safe='')}" if labels else "")
+
+
+def _controller(api: ApiClient, namespace: str, owner: str) -> dict[str, Any] | None:
+    kind, __, name = owner.partition("/")
+    return api.get(object_path(f"{kind.lower()}s", name, namespace, "apps/v1")) if kind in SELECTING else None
+
+
 def _spec(api: ApiClient, namespace: str, owner: str) -> Spec:
     """Read the number of replicas and the selector of this controller; empty if they are unknown."""
-    kind, __, name = owner.partition("/")
-    found = api.get(object_path(f"{kind.lower()}s", name, namespace, "apps/v1")) if kind in SELECTING else None
+    found = _controller(api, namespace, owner)
     metadata, spec = ((found or {}).get(part, {}) for part in ("metadata", "spec"))
     # During a rollout, a ReplicaSet has only a part of them: SetReplicasAnnotations in pkg/controller/deployment/util.
     desired = str(metadata.get("annotations", {}).get("deployment.kubernetes.io/desired-replicas", ""))
@@ -281,7 +377,12 @@ def evict(api: ApiClient, pod: model.Pod, grace: int = -1) -> str:
 
 
 def _timed_out(
-    name: str, left: Sequence[model.Pod], refused: dict[str, str], budgets: Sequence[model.Budget], limits: Limits
+    name: str,
+    left: Sequence[model.Pod],
+    refused: dict[str, str],
+    budgets: Sequence[model.Budget],
+    limits: Limits,
+    fixes: Sequence[str],
 ) -> DrainTimeoutError:
     held = {pod.key: f"still protected by {found}" for pod in left if (found := predict.managed(pod, budgets))}
     reasons = [f"pod {pod.key}: {held.get(pod.key) or refused.get(pod.key) or 'still terminating'}" for pod in left]
@@ -289,10 +390,11 @@ def _timed_out(
         first = "find out in the operator's log why it keeps the pod (often it holds the last healthy replica)"
     else:
         first = "resolve what keeps each pod on the node"
+    fix = "; ".join(fixes) or f"{first}, or raise the drain timeout, then run again"
     return DrainTimeoutError(
         f"{name} could not be drained within {limits.timeout:g} s",
         seen="; ".join(reasons),
-        fix=f"{first}, or raise the drain timeout, then run again. No pod was deleted by force",
+        fix=f"{fix}. No pod was deleted by force",
         details={"blocking": [pod.key for pod in left]},
     )
 

@@ -10,13 +10,14 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from . import model, predict
+from .down_nodes import Needed
 from .predict import Seen
 
 Items = Iterable[Mapping[str, Any]]
 _DEFAULTS = {field.name: field.default for field in dataclasses.fields(model.Pod)}
 
 
-def summary(nodes: Items, pods: Items, budgets: Items) -> dict[str, Any]:
+def summary(nodes: Items, pods: Items, budgets: Items, needed: Iterable[Needed] = ()) -> dict[str, Any]:
     """Summarize nodes, budgets, pods that could block a drain, and pods that are their workload's only replica."""
     known = [model.budget(item) for item in budgets]
     index = model.Budgets(known)
@@ -26,6 +27,7 @@ def summary(nodes: Items, pods: Items, budgets: Items) -> dict[str, Any]:
         "pods": [_brief(pod) for pod in found if _matters(pod, index)],
         "budgets": [dataclasses.asdict(budget) for budget in known],
         "sole": [{"pod": pod.key, "node": pod.node, "owner": pod.owner} for pod in predict.sole(found)],
+        "needed": [dataclasses.asdict(entry) for entry in needed],
     }
 
 
@@ -44,6 +46,7 @@ def seen(data: Mapping[str, Any]) -> Seen:
         nodes=tuple(model.Node(**entry) for entry in data["nodes"]),
         pods=tuple(_pod(entry) for entry in data["pods"]),
         budgets=tuple(model.Budget(**entry) for entry in data["budgets"]),
+        needed=tuple(Needed(**entry) for entry in data.get("needed", ())),
     )
 
 

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Nodes, Pods and PodDisruptionBudgets, reduced to the fields that a drain needs (pure)."""
+"""Nodes, Pods, StatefulSets and PodDisruptionBudgets, reduced to the fields that a drain needs (pure)."""
 
 from __future__ import annotations
 
@@ -135,6 +135,25 @@ class Pod:
     def workload(self) -> str:
         """Namespace and controller whose pods are replicas of each other; empty for Jobs and pods without one."""
         return f"{self.namespace} {self.owner}" if self.owner and not self.owner.startswith("Job/") else ""
+
+    @property
+    def replaceable(self) -> bool:
+        """Its controller creates the replacement as soon as it is terminating. A StatefulSet waits until it is gone."""
+        return self.owner.startswith(("ReplicaSet/", "ReplicationController/"))
+
+    @property
+    def ordinal(self) -> int:
+        """Its number in a StatefulSet; -1 if its name has none."""
+        suffix = self.name.rpartition("-")[2]
+        return int(suffix) if suffix.isdecimal() else -1
+
+
+@dataclass(frozen=True)
+class StatefulSet:
+    """ordinals: those of the pods that it wants. ordered: it creates a pod only if all before it are ready."""
+
+    ordinals: range
+    ordered: bool = True
 
 
 @dataclass(frozen=True)
@@ -289,6 +308,18 @@ def pod(item: Mapping[str, Any]) -> Pod:
         safe_volumes=scratch.safe_volumes(metadata),
         safe_to_evict=scratch.is_safe_to_evict(metadata),
     )
+
+
+def stateful_sets(items: Iterable[Mapping[str, Any]]) -> dict[str, StatefulSet]:
+    """From StatefulSet objects, by the workload of their pods."""
+    found = {}
+    for item in items:
+        metadata, spec = item["metadata"], item["spec"]
+        start = spec.get("ordinals", {}).get("start", 0)
+        found[f"{metadata['namespace']} StatefulSet/{metadata['name']}"] = StatefulSet(
+            range(start, start + spec["replicas"]), spec.get("podManagementPolicy") != "Parallel"
+        )
+    return found
 
 
 def _owner(references: Iterable[Mapping[str, Any]]) -> str:

@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..._core.finding import ERROR, WARNING, Finding
+from .down_nodes import Needed
 from .model import Budget, Budgets, Node, Pod, leaving
 from .scratch import SAFE_TO_EVICT
 from .storage import Volume
@@ -26,6 +27,7 @@ BATCH = "drain.budget_batch"
 SEVERAL_BUDGETS = "drain.several_budgets"
 EXTENDED = "drain.extended_resources"
 LOCAL_VOLUME = "drain.local_volume"
+NODE_DOWN = "drain.node_down"
 RELEASE = "the drain cordons the node and waits for its release"
 STAYS = "stays during the maintenance, like a DaemonSet pod, and is down while the node is"
 NO_SWITCHOVER = (
@@ -68,6 +70,7 @@ class Seen:
     pods: tuple[Pod, ...]
     budgets: tuple[Budget, ...] = ()
     volumes: tuple[Volume, ...] = ()
+    needed: tuple[Needed, ...] = ()
 
 
 def blockers(seen: Seen, batches: Sequence[Sequence[str]], accepted: Accepted) -> list[Blocker]:
@@ -86,7 +89,8 @@ def blockers(seen: Seen, batches: Sequence[Sequence[str]], accepted: Accepted) -
             found += _budgets(pod, budgets.covering(pod))
         found += _together(seen.nodes, batch, budgets.guarded(pods), taken)
         found += _without_devices(batch, budgets.guarded(pod for pod in pods if pod.extended), free)
-    return found
+    drained = {name for batch in batches for name in batch}
+    return found + [_cannot_be_spared(entry) for entry in seen.needed if entry.node in drained]
 
 
 def by_variety(found: Iterable[Blocker]) -> list[Blocker]:
@@ -184,13 +188,18 @@ def sole(pods: Sequence[Pod]) -> list[Pod]:
     """Return pods that are their workload's only replica. A ReplicaSet has already replaced a terminating pod."""
     owned: dict[str, list[Pod]] = {}
     for pod in leaving(pods):
-        if pod.workload and not pod.finished and not (pod.deleting and pod.owner.startswith("ReplicaSet/")):
+        if pod.workload and not pod.finished and not (pod.deleting and pod.replaceable):
             owned.setdefault(pod.workload, []).append(pod)
     return [found[0] for _workload, found in sorted(owned.items()) if len(found) == 1]
 
 
 def _blocker(rule: str, pod: Pod, message: str, fix: str, *, passing: bool = False) -> Blocker:
     return Blocker(rule, WARNING if passing else ERROR, message, fix, (pod.node,), pod=pod.key)
+
+
+def _cannot_be_spared(entry: Needed) -> Blocker:
+    message = f"pod {entry.pod} on {entry.node} {entry.reason}"
+    return Blocker(NODE_DOWN, WARNING if entry.passing else ERROR, message, entry.fix, (entry.node,), pod=entry.pod)
 
 
 def _losses(pod: Pod, accepted: Accepted) -> Iterator[Blocker]:

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..conditions import Condition
+from ..fields import below
 from .model import HOSTNAME, Pod, selected
 
 HEALTHY = (
@@ -27,6 +28,8 @@ HEALTHY = (
     ),
 )
 Item = Mapping[str, Any]
+# What local_volumes() reads.
+VOLUME_FIELDS = (*below("spec", "claimRef", "nodeAffinity", "local", "hostPath"), "status.phase")
 
 
 @dataclass(frozen=True)

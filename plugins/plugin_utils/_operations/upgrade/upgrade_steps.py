@@ -21,7 +21,6 @@ from ....module_utils._kube.static_pod import KUBERNETES
 from ..._inventory.cluster_nodes import node_names
 from ..._inventory.kubespray import names as kubespray
 from ..._rules.installation import PACKAGES_BIN_DIR
-from ..._run import observed
 from ..._run.host import Host
 from ..._run.inputs import Result
 from ..._run.maintenance import ETCD, Disruption, DryRun
@@ -162,8 +161,6 @@ def drain(host: Host, *, batch: Sequence[str]) -> dict[str, Any]:
     return {
         **nodes,
         "reason": "upgrade_cluster",
-        # A workload's other replica may be on a dead worker. That of a StatefulSet is never replaced.
-        "keep_last_replica": bool(observed.dead(host.variables)),
         "timeout": int(host["upgrade_cluster_drain_timeout"]) + dead_workers.replacement_seconds(host),
         **{name: host[f"upgrade_cluster_{name}"] for name in same},
     }

@@ -158,7 +158,6 @@ def server_installer(monkeypatch: pytest.MonkeyPatch) -> Install:
 
 def drain(server: Server) -> Any:
     options = {
-        "keep_last_replica": False,
         "batches": [["node-2"]], "beside": [], "reason": "test", "delete_empty_dir": True, "evict_unmanaged": False,
         "grace_period": -1, "timeout": 60, "settle_timeout": 0, "removing": [], "abandon_local_volumes": False,
         "wait_for": None, "wait_timeout": 0, "extended_resources": True,

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+from contextlib import nullcontext
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -43,6 +44,8 @@ class Simulated:
     def get(self, path: str) -> dict[str, Any]:
         if path == "/api/v1/nodes":
             return {"items": [node(name) for name in self.nodes]}
+        if path.startswith("/api/v1/nodes/"):
+            return node(path.rpartition("/")[2])
         if path.endswith("/poddisruptionbudgets"):
             return {}
         chosen = path.partition("spec.nodeName%3D")[2]
@@ -79,7 +82,8 @@ class Simulated:
 
 
 def node(name: str) -> dict[str, Any]:
-    return {"metadata": {"name": name}, "status": {"conditions": [{"type": "Ready", "status": "True"}]}}
+    ready = "Unknown" if name == "dead" else "True"
+    return {"metadata": {"name": name}, "status": {"conditions": [{"type": "Ready", "status": ready}]}}
 
 
 def simulate(monkeypatch: pytest.MonkeyPatch, seen: Simulated) -> None:
@@ -136,13 +140,66 @@ def test_a_pod_on_a_dead_node_does_not_delay_a_single_replica(
     assert seen.evicted_at == [evicted_at]
 
 
-def test_a_drain_may_fail_instead_of_evicting_the_last_replica(monkeypatch: pytest.MonkeyPatch) -> None:
-    seen = Simulated(("w1", "w1"), "")
+NEVER = 1e9
+STRANDED = {"node": "dead", "ready_at": NEVER, "gone_at": None}
+TERMINATING = {**STRANDED, "gone_at": NEVER}
+PENDING = {**STRANDED, "node": ""}
+
+
+@pytest.mark.parametrize(
+    ("where", "others", "nodes", "evicted_at", "stays"),
+    [
+        pytest.param(("w1",), [STRANDED], ("w1", "w2"), [], True, id="not replaced yet"),
+        pytest.param(("w1",), [TERMINATING, PENDING], ("w1", "w2"), [], True, id="no place for the replacement"),
+        pytest.param(("w1",), [TERMINATING, PENDING], ("w1",), [], True, id="no other node"),
+        pytest.param(("w1", "w1"), [STRANDED], ("w1",), [0.0], True, id="two of three here"),
+        pytest.param(("w1",), [TERMINATING, {**PENDING, "node": "w2", "ready_at": 70.0}], ("w1", "w2"), [70.0], False),
+        pytest.param(("w1", "w1"), [TERMINATING], ("w1", "w2"), [0.0, 50.0], False, id="replaced long ago"),
+        pytest.param(("w1",), [{**STRANDED, "node": "w2"}], ("w1", "w2"), [50.0], False, id="its node is Ready"),
+    ],
+)
+def test_the_last_replica_stays_if_a_node_that_is_down_has_another(
+    monkeypatch, where, others, nodes, evicted_at, stays
+):
+    seen = Simulated(where, "", (*nodes, "dead"))
+    seen.pods.update({f"web-other-{number}": dict(pod) for number, pod in enumerate(others)})
     simulate(monkeypatch, seen)
-    api: Any = seen
-    with pytest.raises(KubeopsError, match="waiting for a replica"):
-        act.evict_all(api, W1, act.Limits(timeout=100.0, keeps_last=True))
-    assert (seen.evicted_at, seen.least) == ([0.0], 1)
+    failure = "last ready replica of ReplicaSet/web: pod web-other-0 is on dead, which is down.*repair dead"
+    with pytest.raises(KubeopsError, match=failure) if stays else nullcontext():
+        act.evict_all(seen, W1, act.Limits(timeout=100.0))
+    assert seen.evicted_at == evicted_at
+
+
+@dataclass
+class WithVolumes(Simulated):
+    """A StatefulSet of two. The volume of its pod that has no node is on volume_node."""
+
+    volume_node: str = "dead"
+
+    def get(self, path: str) -> dict[str, Any]:
+        metadata = {"namespace": "shop", "name": "web"}
+        terms = [{"matchExpressions": [{"key": model.HOSTNAME, "operator": "In", "values": [self.volume_node]}]}]
+        specs = {
+            "statefulsets/web": {"replicas": 2, "selector": {}},
+            "persistentvolumeclaims/web": {"volumeName": "web"},
+            "persistentvolumes/web": {"claimRef": metadata, "nodeAffinity": {"required": {"nodeSelectorTerms": terms}}},
+        }
+        spec = specs.get("/".join(path.split("/")[-2:]))
+        return {"metadata": metadata, "spec": spec} if spec else super().get(path)
+
+    def _item(self, name: str) -> dict[str, Any]:
+        owners = [{"kind": "StatefulSet", "name": "web", "controller": True}]
+        volumes = [] if self.pods[name]["node"] else [{"persistentVolumeClaim": {"claimName": "web"}}]
+        return merge(super()._item(name), {"metadata": {"ownerReferences": owners}, "spec": {"volumes": volumes}})
+
+
+@pytest.mark.parametrize(
+    ("other", "volume_node", "drainable"), [(TERMINATING, "", False), (PENDING, "dead", False), (PENDING, "w2", True)]
+)
+def test_a_stateful_set_is_judged_before_the_cordon(other, volume_node, drainable):
+    seen = WithVolumes(("w1",), "w2", ("w1", "w2", "dead"), volume_node=volume_node)
+    seen.pods["web-1"] = other
+    assert act.surely_drainable(seen, ["w1"], predict.Accepted()) is drainable
 
 
 def test_an_eviction_that_is_refused_is_asked_for_again(monkeypatch: pytest.MonkeyPatch) -> None:

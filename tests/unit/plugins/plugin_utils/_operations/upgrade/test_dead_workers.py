@@ -127,5 +127,4 @@ def test_a_drain_outlasts_the_replacement_of_the_dead_workers_pods(ago: int, tim
         upgrade_cluster_drain_timeout="300",
         **{**given, READINESS: {"dead": ["w5"], "noticed": clock.now().timestamp() - ago}},
     )
-    options = upgrade_steps.drain(here, batch=["cp1"])
-    assert (options["timeout"], options["keep_last_replica"]) == (timeout, True)
+    assert upgrade_steps.drain(here, batch=["cp1"])["timeout"] == timeout
