@@ -7,15 +7,19 @@ import json
 from pathlib import Path
 
 from .background import in_background
-from .cluster import FULL_ONLY, Cluster
+from .cluster import FULL_ONLY, Cluster, PlaybookRun
 from .replicas import Replicas, deployment
 
 
-def drain(cluster: Cluster, tmp_path: Path, node: str, state: str) -> None:
+def node_drain(cluster: Cluster, tmp_path: Path, node: str, state: str, **options: object) -> PlaybookRun:
     playbook = tmp_path / f"{state}.yml"
-    task = {"kubeops.cluster.node_drain": {"batches": [[node]], "state": state}}
+    task = {"kubeops.cluster.node_drain": {"batches": [[node]], "state": state, **options}}
     playbook.write_text(json.dumps([{"hosts": node, "gather_facts": False, "tasks": [task]}]))
-    run = cluster.run(playbook=str(playbook.with_suffix("")))
+    return cluster.run(playbook=str(playbook.with_suffix("")))
+
+
+def drain(cluster: Cluster, tmp_path: Path, node: str, state: str) -> None:
+    run = node_drain(cluster, tmp_path, node, state)
     assert run.rc == 0, run.tail()
 
 
