@@ -33,7 +33,8 @@ description:
   - The last ready replica of a workload is evicted only after another one is ready on a node that is not being drained,
     even without a budget. This wait takes at most half of O(timeout), and is skipped if no other node is schedulable.
   - If another replica is on a node that is down, the last ready one is never evicted. Nor is a pod that its StatefulSet
-    would not recreate while that node is down. For pods with a PodDisruptionBudget, only the budget decides.
+    would not recreate while that node is down. A PodDisruptionBudget that requires no pod, or that an operator manages,
+    turns this off. Pods of a custom resource have this protection only if they have PersistentVolumeClaims.
   - See U(https://kubernetes.io/docs/tasks/administer-cluster/safely-drain-node/).
 extends_documentation_fragment: kubeops.cluster.attributes.changes
 options:

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import operator
+from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache, partial
@@ -27,11 +28,10 @@ PODS = "/api/v1/pods"
 BUDGETS = "/apis/policy/v1/poddisruptionbudgets"
 NODES = object_path("nodes", "")
 VOLUMES = object_path("persistentvolumes", "")
-STATEFUL_SETS = "/apis/apps/v1/statefulsets"
 # The page size of a search that usually ends with one of the first objects.
 FEW = 4
-# Controllers with a selector for their pods, in apps/v1.
-SELECTING = ("ReplicaSet", "StatefulSet")
+# Controllers with a selector for their pods, and their API groups.
+SELECTING = {"ReplicaSet": "apps/v1", "StatefulSet": "apps/v1", "ReplicationController": ""}
 Spec = Mapping[str, Any]
 
 
@@ -82,12 +82,13 @@ def needed_in_cluster(
     volumes: Iterable[storage.Item],
     budgets: Iterable[model.Budget],
 ) -> list[Needed]:
-    """Return the pods that have to stay because of nodes that are down. It may read all StatefulSets."""
+    """Return the pods that have to stay because of nodes that are down."""
     down = {found.name for found in map(model.node, nodes) if not found.ready}
     if not down:
         return []
-    known, sets = list(pods), model.stateful_sets(api.each(STATEFUL_SETS))
-    return down_nodes.needed(known, down, sets, storage.local_volumes(volumes, nodes, known), budgets)
+    known = list(pods)
+    local = storage.local_volumes(volumes, nodes, known)
+    return down_nodes.needed(known, down, partial(_controller, api), local, budgets)
 
 
 def surely_drainable(api: ApiClient, names: Collection[str], accepted: predict.Accepted) -> bool:
@@ -215,22 +216,24 @@ class _LastReplicas:
         self._api, self._draining, self._patience = api, draining, patience
         self._spec_of = cache(partial(_spec, api))
         self._several: set[str] = set()
-        self._replaced: set[str] | None = None
+        self._complete: set[str] = set()
         self._judged: set[str] = set()
 
     def kept(self, here: Sequence[model.Pod], serving: set[str]) -> dict[str, str]:
         """Return the pods that are not evicted now, by key with the reason. serving: workloads that need no wait."""
         pods = _replicas(self._api, here, self._draining, self._spec_of)
         self._several.update(plan.replicated(pods))
-        if self._replaced is None:  # later, an unready pod may be the replacement of one that this drain has evicted
-            self._replaced = down_nodes.replaced(pods)
+        ready = Counter(pod.workload for pod in pods if pod.ready and not pod.deleting)
+        wanted = {pod.workload: self._spec_of(pod.namespace, pod.owner)["replicas"] for pod in here if pod.replaceable}
+        self._complete.update(name for name, count in wanted.items() if count and ready[name] >= count)
         kept = plan.kept_back(here, pods, self._draining, self._several - serving)
         if clock.monotonic() < self._patience:
             return kept
         # Each is judged once, as if the other ready replicas had left already.
         due = {pod.workload for pod in here if pod.key in kept and pod.key not in self._judged}
         rest = [pod for pod in pods if pod.workload in due and (pod.key in kept or not pod.ready)]
-        found = _needed(self._api, [pod for pod in rest if pod.key not in self._replaced])
+        # If a workload had all its replicas, its terminating pods have been replaced, also on a node that is down.
+        found = _needed(self._api, [pod for pod in rest if not (pod.deleting and pod.workload in self._complete)])
         self.needed.update({entry.pod: entry for entry in found})
         self._judged.update(kept)
         return {key: f"it {self.needed[key].reason}" for key in kept if key in self.needed}
@@ -245,11 +248,7 @@ def _needed(api: ApiClient, pods: Sequence[model.Pod]) -> list[Needed]:
         if volumes
         else [item for name in names if (item := api.get(object_path("nodes", name)))]
     )
-    down = {found.name for found in map(model.node, nodes) if not found.ready}
-    if not down:
-        return []
-    sets, budgets = model.stateful_sets(_sets_of(api, pods)), _budgets_in(api, {pod.namespace for pod in pods})
-    return down_nodes.needed(pods, down, sets, storage.local_volumes(volumes, nodes, pods), budgets)
+    return needed_in_cluster(api, nodes, pods, volumes, _budgets_in(api, {pod.namespace for pod in pods}))
 
 
 def _pinned_volumes(api: ApiClient, pod: model.Pod) -> Iterator[storage.Item]:
@@ -261,23 +260,18 @@ def _pinned_volumes(api: ApiClient, pod: model.Pod) -> Iterator[storage.Item]:
             yield found
 
 
-def _sets_of(api: ApiClient, pods: Iterable[model.Pod]) -> Iterator[dict[str, Any]]:
-    owners = {(pod.namespace, pod.owner) for pod in pods if pod.owner.startswith("StatefulSet/")}
-    return filter(None, (_controller(api, *owner) for owner in sorted(owners)))
-
-
 def _pods_of_degraded_sets(api: ApiClient, pods: Iterable[model.Pod]) -> Iterator[model.Pod]:
     """Read all pods of these pods' StatefulSets that lack a replica. Other controllers may still replace theirs."""
-    for item in _sets_of(api, pods):
-        if item.get("status", {}).get("readyReplicas", 0) < item["spec"]["replicas"]:
-            namespace, owner = item["metadata"]["namespace"], f"StatefulSet/{item['metadata']['name']}"
+    for namespace, owner in sorted({(pod.namespace, pod.owner) for pod in pods if pod.stateful}):
+        item = _owner(api, namespace, owner)
+        if item and item.get("status", {}).get("readyReplicas", 0) < item["spec"]["replicas"]:
             found = map(model.pod, api.each(_selected(namespace, _selector(item["spec"]))))
             yield from (pod for pod in found if pod.owner == owner)
 
 
 def _returned(api: ApiClient, name: str, evicted: Iterable[model.Pod]) -> list[str]:
     """Read the keys of the pods that are on a node after its drain."""
-    expected = {pod.key for pod in evicted if pod.ignores_cordon and pod.owner.startswith("StatefulSet/")}
+    expected = {pod.key for pod in evicted if pod.ignores_cordon and pod.stateful}
 
     def present() -> list[str]:
         return [pod.key for pod in leaving(api, name) if not pod.finished]
@@ -338,14 +332,19 @@ def _selected(namespace: str, labels: str) -> str:
     return object_path("pods", "", namespace) + (f"?labelSelector={quote(labels, safe='')}" if labels else "")
 
 
-def _controller(api: ApiClient, namespace: str, owner: str) -> dict[str, Any] | None:
+def _owner(api: ApiClient, namespace: str, owner: str) -> dict[str, Any] | None:
     kind, __, name = owner.partition("/")
-    return api.get(object_path(f"{kind.lower()}s", name, namespace, "apps/v1")) if kind in SELECTING else None
+    return api.get(object_path(f"{kind.lower()}s", name, namespace, SELECTING[kind])) if kind in SELECTING else None
+
+
+def _controller(api: ApiClient, pod: model.Pod) -> model.Controller | None:
+    found = _owner(api, pod.namespace, pod.owner)
+    return model.controller(found) if found else None
 
 
 def _spec(api: ApiClient, namespace: str, owner: str) -> Spec:
     """Read the number of replicas and the selector of this controller; empty if they are unknown."""
-    found = _controller(api, namespace, owner)
+    found = _owner(api, namespace, owner)
     metadata, spec = ((found or {}).get(part, {}) for part in ("metadata", "spec"))
     # During a rollout, a ReplicaSet has only a part of them: SetReplicasAnnotations in pkg/controller/deployment/util.
     desired = str(metadata.get("annotations", {}).get("deployment.kubernetes.io/desired-replicas", ""))

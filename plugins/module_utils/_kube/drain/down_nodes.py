@@ -5,11 +5,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from .model import Budget, Budgets, Pod, StatefulSet, leaving
+from .model import Budget, Budgets, Controller, Pod, leaving
 from .storage import Volume
+
+# Without AlwaysAllow, a replica that has lost its quorum could not be evicted.
+ALLOW_ALL = '{"spec":{"minAvailable":0,"maxUnavailable":null,"unhealthyPodEvictionPolicy":"AlwaysAllow"}}'
 
 
 @dataclass(frozen=True)
@@ -26,56 +29,62 @@ class Needed:
 def needed(
     pods: Sequence[Pod],
     down: Collection[str],
-    sets: Mapping[str, StatefulSet],
+    controller_of: Callable[[Pod], Controller | None],
     volumes: Iterable[Volume],
     budgets: Iterable[Budget],
 ) -> list[Needed]:
-    """Return the pods whose eviction would add to the damage of these nodes. sets: by workload.
+    """Return the pods whose eviction would add to the damage of these nodes.
 
-    A PodDisruptionBudget says what its pods' owner accepts, so it alone decides about them.
+    A PodDisruptionBudget that requires no pod accepts that, and one of an operator leaves it to the operator.
+    controller_of: is asked only for workloads that may have such a pod.
     """
     lost = {volume.claim: min(volume.nodes) for volume in volumes if volume.nodes.issubset(down)}
     workloads: dict[str, list[Pod]] = {}
     for pod in leaving(pods):
         if pod.workload and not pod.finished:
             workloads.setdefault(pod.workload, []).append(pod)
-    index = Budgets(budgets)
-    return [
-        entry
-        for workload, replicas in workloads.items()
-        for pod, entry in _of_workload(replicas, down, lost, sets.get(workload))
-        if not index.covering(pod)
-    ]
-
-
-def replaced(pods: Sequence[Pod]) -> set[str]:
-    """Keys of the terminating pods whose workloads have all their replicas ready again."""
-    short = {pod.workload for pod in pods if not (pod.ready or pod.deleting or pod.finished)}
-    return {pod.key for pod in pods if pod.deleting and pod.replaceable and pod.workload not in short}
+    index, found = Budgets(budgets), []
+    for replicas in workloads.values():
+        for pod, missing, what, passing in _of_workload(replicas, down, lost, controller_of):
+            covering, node = index.covering(pod), _down_node(missing, down, lost)
+            if not any(budget.desired == 0 or budget.manager(pod) for budget in covering):
+                cause = f"pod {missing.name} {'is' if missing.node else 'has its volume'} on {node}, which is down"
+                fix = f"{_repair(missing, node, lost)}. {_acceptance(replicas, covering)}"
+                found.append(Needed(pod.key, pod.node, f"{what}: {cause}", fix, passing))
+    return found
 
 
 def _of_workload(
-    pods: Sequence[Pod], down: Collection[str], lost: Mapping[str, str], stateful: StatefulSet | None
-) -> Iterator[tuple[Pod, Needed]]:
-    """lost: by claim, the node that is down and has its volume."""
-    gone = replaced(pods)
-    wanted = [pod for pod in pods if pod.key not in gone and (not stateful or pod.ordinal in stateful.ordinals)]
-    missing = sorted((pod for pod in wanted if _down_node(pod, down, lost)), key=lambda pod: pod.ordinal)
-    if not missing:
+    pods: Sequence[Pod],
+    down: Collection[str],
+    lost: Mapping[str, str],
+    controller_of: Callable[[Pod], Controller | None],
+) -> Iterator[tuple[Pod, Pod, str, bool]]:
+    """Yield each needed pod, the missing one, what its eviction means, and whether that may pass.
+
+    lost: by claim, the node that is down and has its volume.
+    """
+    missing = sorted((pod for pod in pods if _down_node(pod, down, lost)), key=lambda pod: pod.ordinal)
+    ready = [pod for pod in pods if pod.ready and not pod.deleting and pod.node not in down]
+    if not (missing and ready) or (len(ready) > 1 and not ready[0].stateful):
         return
-    first, node = missing[0], _down_node(missing[0], down, lost)
-    cause = f"pod {first.name} {'is' if first.node else 'has its volume'} on {node}, which is down"
-    ready = [pod for pod in wanted if pod.ready and not pod.deleting and pod.node not in down]
-    fix = _fix(pods, node, movable=not _volume_node(first, lost))
-    for pod in ready:
+    controller, passing = controller_of(ready[0]), True
+    if controller is None:
+        # An operator's pods may be jobs, or have been replaced. Those with volumes are taken for replicas.
+        missing = [pod for pod in missing if pod.claims]
+    elif ready[0].stateful:
+        missing, ready = ([pod for pod in part if pod.ordinal in controller.ordinals] for part in (missing, ready))
+        passing = len(controller.ordinals) - len(missing) > 1
+    elif len(controller.ordinals) <= 1:
+        return
+    for pod in ready if missing else ():
         last = f"is the last ready replica of {pod.owner}" if len(ready) == 1 else ""
         # processReplica in pkg/controller/statefulset/stateful_set_control.go of Kubernetes.
-        if stateful and stateful.ordered and pod.ordinal > first.ordinal:
-            what = " and ".join(filter(None, (last, "would not be recreated (podManagementPolicy is OrderedReady)")))
-            yield pod, Needed(pod.key, pod.node, f"{what}: {cause}", fix, passing=False)
+        if controller and controller.ordered and pod.ordinal > missing[0].ordinal:
+            never = "would not be recreated (podManagementPolicy is OrderedReady)"
+            yield pod, missing[0], " and ".join(filter(None, (last, never))), False
         elif last:
-            passing = not stateful or len(stateful.ordinals) - len(missing) > 1
-            yield pod, Needed(pod.key, pod.node, f"{last}: {cause}", fix, passing)
+            yield pod, missing[0], last, passing
 
 
 def _down_node(pod: Pod, down: Collection[str], lost: Mapping[str, str]) -> str:
@@ -88,14 +97,22 @@ def _volume_node(pod: Pod, lost: Mapping[str, str]) -> str:
     return next(filter(None, (lost.get(f"{pod.namespace}/{claim}") for claim in pod.claims)), "")
 
 
-def _fix(pods: Sequence[Pod], node: str, *, movable: bool) -> str:
+def _repair(missing: Pod, node: str, lost: Mapping[str, str]) -> str:
+    if _volume_node(missing, lost):
+        return f"repair {node}"
+    other = "let a replacement become Ready elsewhere" if missing.replaceable else "first remove it with remove_node"
+    return f"repair {node}, or {other}"
+
+
+def _acceptance(pods: Sequence[Pod], covering: Sequence[Budget]) -> str:
+    """The Eviction API rejects a pod with two budgets, so one that exists is relaxed."""
     pod = pods[0]
     shared = set(pod.labels.items()).intersection(*(other.labels.items() for other in pods))
     selector = ",".join(f"{key}={value}" for key, value in sorted(shared))
-    name = f"{pod.owner.partition('/')[2]}-downtime"
-    other = "let a replacement become Ready on another node" if pod.replaceable else "first remove it with remove_node"
+    name = covering[0].name if covering else f"{pod.owner.partition('/')[2]}-downtime"
+    kubectl = f"kubectl -n {pod.namespace}"
+    create = "" if covering else f"`{kubectl} create pdb {name} --min-available=0 --selector={selector}` and "
     return (
-        f"repair {node}{f', or {other}' if movable else ''}. To accept the downtime instead, run "
-        f"`kubectl -n {pod.namespace} create pdb {name} --min-available=0 --selector={selector}`, and delete that "
-        "PodDisruptionBudget after the maintenance"
+        f"To accept the downtime instead, run {create}`{kubectl} patch pdb {name} --type=merge -p '{ALLOW_ALL}'`, "
+        f"and {'restore' if covering else 'delete'} that PodDisruptionBudget after the maintenance"
     )

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Nodes, Pods, StatefulSets and PodDisruptionBudgets, reduced to the fields that a drain needs (pure)."""
+"""Nodes, Pods, their controllers and PodDisruptionBudgets, reduced to the fields that a drain needs (pure)."""
 
 from __future__ import annotations
 
@@ -142,6 +142,11 @@ class Pod:
         return self.owner.startswith(("ReplicaSet/", "ReplicationController/"))
 
     @property
+    def stateful(self) -> bool:
+        """It belongs to a StatefulSet."""
+        return self.owner.startswith("StatefulSet/")
+
+    @property
     def ordinal(self) -> int:
         """Its number in a StatefulSet; -1 if its name has none."""
         suffix = self.name.rpartition("-")[2]
@@ -149,11 +154,11 @@ class Pod:
 
 
 @dataclass(frozen=True)
-class StatefulSet:
-    """ordinals: those of the pods that it wants. ordered: it creates a pod only if all before it are ready."""
+class Controller:
+    """ordinals: one for each pod that it wants. ordered: it creates a pod only if all before it are ready."""
 
     ordinals: range
-    ordered: bool = True
+    ordered: bool = False
 
 
 @dataclass(frozen=True)
@@ -310,16 +315,11 @@ def pod(item: Mapping[str, Any]) -> Pod:
     )
 
 
-def stateful_sets(items: Iterable[Mapping[str, Any]]) -> dict[str, StatefulSet]:
-    """From StatefulSet objects, by the workload of their pods."""
-    found = {}
-    for item in items:
-        metadata, spec = item["metadata"], item["spec"]
-        start = spec.get("ordinals", {}).get("start", 0)
-        found[f"{metadata['namespace']} StatefulSet/{metadata['name']}"] = StatefulSet(
-            range(start, start + spec["replicas"]), spec.get("podManagementPolicy") != "Parallel"
-        )
-    return found
+def controller(item: Mapping[str, Any]) -> Controller:
+    """From a ReplicaSet, ReplicationController or StatefulSet object."""
+    spec = item["spec"]
+    start = spec.get("ordinals", {}).get("start", 0)
+    return Controller(range(start, start + spec["replicas"]), spec.get("podManagementPolicy") == "OrderedReady")
 
 
 def _owner(references: Iterable[Mapping[str, Any]]) -> str:

@@ -151,6 +151,7 @@ PENDING = {**STRANDED, "node": ""}
     [
         pytest.param(("w1",), [STRANDED], ("w1", "w2"), [], True, id="not replaced yet"),
         pytest.param(("w1",), [TERMINATING, PENDING], ("w1", "w2"), [], True, id="no place for the replacement"),
+        pytest.param(("w1",), [TERMINATING], ("w1", "w2"), [], True, id="no replacement can be created"),
         pytest.param(("w1",), [TERMINATING, PENDING], ("w1",), [], True, id="no other node"),
         pytest.param(("w1", "w1"), [STRANDED], ("w1",), [0.0], True, id="two of three here"),
         pytest.param(("w1",), [TERMINATING, {**PENDING, "node": "w2", "ready_at": 70.0}], ("w1", "w2"), [70.0], False),
@@ -161,7 +162,8 @@ PENDING = {**STRANDED, "node": ""}
 def test_the_last_replica_stays_if_a_node_that_is_down_has_another(
     monkeypatch, where, others, nodes, evicted_at, stays
 ):
-    seen = Simulated(where, "", (*nodes, "dead"))
+    live = sum(pod["gone_at"] is None for pod in others)
+    seen = Sized(where, "", (*nodes, "dead"), replicas=max(2, len(where) + live))
     seen.pods.update({f"web-other-{number}": dict(pod) for number, pod in enumerate(others)})
     simulate(monkeypatch, seen)
     failure = "last ready replica of ReplicaSet/web: pod web-other-0 is on dead, which is down.*repair dead"

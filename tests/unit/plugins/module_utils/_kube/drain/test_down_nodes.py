@@ -30,7 +30,7 @@ def pods(kind: str, *places: str) -> list[model.Pod]:
             place.partition(":")[0],
             owner=f"{kind}/db",
             labels={"app": "db", "index": str(number)},
-            claims=(f"data-{number}",),
+            claims=() if kind == "Workflow" else (f"data-{number}",),
             **STATES[place.partition(":")[2]],
         )
         for number, place in enumerate(places)
@@ -38,8 +38,10 @@ def pods(kind: str, *places: str) -> list[model.Pod]:
 
 
 def needed(given: list[model.Pod], volumes: Any = (), budgets: Any = (), **spec: Any) -> list[down_nodes.Needed]:
-    item = {"metadata": {"namespace": "shop", "name": "db"}, "spec": {"replicas": len(given), **spec}}
-    return down_nodes.needed(given, {"dead"}, model.stateful_sets([item]), volumes, budgets)
+    policy = {"podManagementPolicy": "OrderedReady"} if given[0].stateful else {}
+    controller = model.controller({"spec": {"replicas": len(given), **policy, **spec}})
+    known = given[0].stateful or given[0].replaceable
+    return down_nodes.needed(given, {"dead"}, lambda _pod: controller if known else None, volumes, budgets)
 
 
 @pytest.mark.parametrize(
@@ -60,9 +62,11 @@ def needed(given: list[model.Pod], volumes: Any = (), budgets: Any = (), **spec:
         pytest.param("ReplicaSet", ("w1", "dead:unready"), {}, {0: PASSING}, id="not replaced yet"),
         pytest.param("ReplicaSet", ("w1", "dead:terminating", ":unready"), {}, {0: PASSING}, id="no place"),
         pytest.param("ReplicaSet", ("w1", "dead:terminating", "w2"), {}, {}, id="replaced"),
-        pytest.param("ReplicaSet", ("w1", "dead:terminating"), {}, {}, id="a single replica"),
+        pytest.param("ReplicaSet", ("w1", "dead:terminating"), {"replicas": 1}, {}, id="a single replica"),
+        pytest.param("ReplicaSet", ("w1", "dead:terminating"), {}, {0: PASSING}, id="no replacement can be created"),
         pytest.param("ReplicaSet", ("w1", "dead:finished"), {}, {}, id="a failed pod"),
         pytest.param("Database", ("w1", "dead:terminating"), {}, {0: PASSING}, id="an operator"),
+        pytest.param("Workflow", ("w1", "dead:terminating"), {}, {}, id="an operator, and no volumes"),
         pytest.param("Job", ("w1", "dead:unready"), {}, {}, id="a Job"),
         pytest.param("DaemonSet", ("w1", "dead:unready"), {}, {}, id="a DaemonSet"),
     ],
@@ -84,6 +88,13 @@ def test_the_budget_of_the_fix_lets_the_pod_go() -> None:
     assert "`kubectl -n shop create pdb db-downtime --min-available=0 --selector=app=db`" in needed(pair)[0].fix
     assert not needed(pair, budgets=[replace(budget, selector={"matchLabels": {"app": "db"}})])
     assert needed(pair, budgets=[replace(budget, selector={"matchLabels": {"app": "web"}})])
+
+
+def test_a_budget_that_other_pods_satisfy_is_no_consent() -> None:
+    pair, budget = pods("StatefulSet", "w1", "dead:terminating"), model.Budget("shop", "all", {}, allowed=3, desired=1)
+    (entry,) = needed(pair, budgets=[budget])
+    assert "patch pdb all " in entry.fix and "create" not in entry.fix
+    assert not needed(pair, budgets=[replace(budget, owner="Cluster/db")])
 
 
 def test_a_plan_refuses_only_the_node_of_that_pod() -> None:
