@@ -148,6 +148,11 @@ def test_what_other_traffic_may_need_is_named_but_not_removed(plugin: str, words
     assert not any(one["repairs"] for one in found["causes"]), found
 
 
+def test_a_policy_route_that_takes_the_packets_to_pods_comes_before_its_effects() -> None:
+    first = diagnosed("flannel", "ip route add 10.244.0.0/14 via 10.9.0.99 table 7; ip rule add lookup 7")["causes"][0]
+    assert (first["hosts"], "rule diverts traffic to pods" in first["what"], first["repairs"]) == (["w1"], True, False)
+
+
 @pytest.mark.parametrize(
     ("layout", "fault"),
     [(name, fault) if (name, fault) in QUICK else slow(name, fault) for name in HEALTHY for fault in FAULTS],

@@ -202,7 +202,7 @@ def _obstacle(scene: Scene, node: Node, way: Way, packet: Packet) -> Cause:
     if confined if way.discards else alone:
         return cause
     text = "let the cluster's traffic bypass it. Do not just delete it, because other traffic may depend on it"
-    return replace(cause, fix=Fix(text, FIREWALL)) if way.discards else steps.unproven(cause)
+    return replace(cause, fix=Fix(text, FIREWALL))
 
 
 def default(scene: Scene) -> Iterator[Cause]:
