@@ -12,6 +12,7 @@ import shlex
 import time
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
+from urllib.parse import urlsplit
 
 from .cluster import Cluster
 from .etcd_gateway import STACKED, ask
@@ -386,6 +387,17 @@ def load_balancer_cuts_watches(cluster: Cluster) -> Iterator[float]:
     everywhere(cluster, CONTROL_PLANES, f"{edit}; systemctl restart haproxy")
     yield 10
     everywhere(cluster, CONTROL_PLANES, "grep -q 'timeout client 4h' /etc/haproxy/haproxy.cfg")
+
+
+OWN_SERVER = f"--server https://$(awk '/address.endpoint:/ {{print $2}}' {MANIFESTS}/kube-apiserver.yaml)"
+
+
+@outage("api.claimed_address", names="default/claim", by_hand={"cp1": f"{KUBECTL} {OWN_SERVER} delete service claim"})
+def service_has_the_address_of_the_endpoint(cluster: Cluster) -> Iterator[float]:
+    server = urlsplit(cluster.kubectl("cp1", "config view --minify -o jsonpath={..server}").strip())
+    spec = {"externalIPs": [server.hostname], "ports": [{"port": server.port}]}
+    create(cluster, {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "claim"}, "spec": spec})
+    yield 3
 
 
 # Controllers and workloads

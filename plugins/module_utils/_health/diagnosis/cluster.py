@@ -42,6 +42,7 @@ def parts() -> dict[str, Callable[[ApiClient], Any]]:
         "tokens": _tokens,
         "service_subnets": lambda api: service_ranges.extra(service_ranges.read(api)),
         "idle_services": services.idle,
+        "claims": services.claims,
         "webhooks": partial(extensions.webhooks, node=own_node_name()),
         "aggregated_apis": extensions.aggregated_apis,
         "kubeadm": _kubeadm,

@@ -139,6 +139,15 @@ class Backend(TypedDict, total=False):
     failure: str
 
 
+class Claim(TypedDict):
+    """An external address of the Service NAMESPACE/NAME. field: where it is set. ports: those with TCP."""
+
+    name: str
+    field: str
+    address: str
+    ports: list[int]
+
+
 class Webhook(TypedDict):
     """One that does not respond. blocks: the writes that it was seen to block."""
 
@@ -219,6 +228,7 @@ class Cluster(TypedDict, total=False):
     tokens: int
     service_subnets: list[str]
     idle_services: list[Backend]
+    claims: list[Claim]
     webhooks: list[Webhook]
     aggregated_apis: list[AggregatedApi]
     kubeadm: Kubeadm

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Services without endpoints, and the pods and workloads behind them. Read-only."""
+"""Services without endpoints, the pods and workloads behind them, and external addresses. Read-only."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from urllib.parse import quote
 from ..._kube.api import ApiClient, object_path
 from ..._kubeadm import logs
 from ..verify.model import pod_condition
-from .parts import Backend
+from .parts import Backend, Claim
 
 # Services without endpoints that are examined. More are not needed to find a cause.
 MAX_IDLE = 20
@@ -29,6 +29,27 @@ def idle(api: ApiClient) -> list[Backend]:
     found = without_endpoints(api.items(object_path("services", ""), ("spec.selector", "spec.type")), slices)
     with ThreadPoolExecutor(MAX_IDLE) as pool:
         return [service for service in pool.map(partial(_behind, api), found[:MAX_IDLE]) if not service["stopped"]]
+
+
+def claims(api: ApiClient) -> list[Claim]:
+    """The external addresses of all Services."""
+    return [claim for service in api.each(object_path("services", "")) for claim in claims_of(service)]
+
+
+def claims_of(service: Mapping[str, Any]) -> list[Claim]:
+    """kube-proxy catches connections to these on every node: newBaseServiceInfo in pkg/proxy/serviceport.go."""
+    spec, name = service["spec"], f"{service['metadata']['namespace']}/{service['metadata']['name']}"
+    ingress = service.get("status", {}).get("loadBalancer", {}).get("ingress", ())
+    fields = {
+        "spec.externalIPs": spec.get("externalIPs", ()),
+        "status.loadBalancer.ingress": [end["ip"] for end in ingress if "ip" in end and end.get("ipMode") != "Proxy"],
+    }
+    ports = [port["port"] for port in spec.get("ports", ()) if port["protocol"] == "TCP"]
+    return [
+        {"name": name, "field": field, "address": address, "ports": ports}
+        for field, addresses in fields.items()
+        for address in addresses
+    ]
 
 
 def without_endpoints(

@@ -61,6 +61,7 @@ RULES: tuple[Callable[[Evidence], Iterator[Cause]], ...] = (
     rules_api.unreachable_hosts,
     rules_start.failing_container,
     rules_objects.causes,
+    rules_api.claimed_address,
     rules_api.load_balancer,
     rules_api.cut_watches,
     rules_start.network,

@@ -26,7 +26,7 @@ from .model import (
     quote_path,
     quote_peer,
 )
-from .remedy import CREATE_CLUSTER, FIREWALL, Fix, container_log, inspect, limited, playbook, shell
+from .remedy import CREATE_CLUSTER, FIREWALL, Fix, container_log, inspect, limited, playbook, query, shell
 from .rules_join import unjoined
 
 BALANCER_UNITS = ("haproxy", "keepalived")
@@ -115,6 +115,27 @@ def load_balancer(seen: Evidence) -> Iterator[Cause]:
     what = f"API servers are ready, but the control plane endpoint {seen.endpoint} is not responding"
     certainty = CERTAIN if stopped else LIKELY
     yield Cause("api.load_balancer", hosts or (CLUSTER,), what, (*lines[:3], *probes[:2]), fix, certainty)
+
+
+def claimed_address(seen: Evidence) -> Iterator[Cause]:
+    """A connection fails whose address and port a Service has. Its users may need it, so no command changes it."""
+    failed: dict[tuple[str, int], str] = {}
+    at_endpoint = dict(seen.failed_paths(ENDPOINT))
+    for node in seen.reachable:
+        for peer in node.observed.get("peers") or ():
+            address = (node.network.get("ends") or {}).get(peer["host"], [peer["address"]])[-1]
+            if peer["result"] != "open":
+                failed.setdefault((address, peer["port"]), quote_peer(node, peer))
+            elif peer["host"] == ENDPOINT and node.host in at_endpoint:  # the Service's pods have answered
+                failed.setdefault((address, peer["port"]), quote_path(node.host, at_endpoint[node.host]))
+    for claim in seen.cluster.get("claims") or ():
+        for port in (port for port in claim["ports"] if (claim["address"], port) in failed):
+            namespace, _slash, name = claim["name"].partition("/")
+            what = f"the Service {claim['name']} takes the connections to the control plane's port {port}"
+            lines = (f"its {claim['field']} has {claim['address']}", failed[claim["address"], port])
+            text = "give the Service another address or port. Use kubectl with the options of this command"
+            fix = Fix(text, query(f"-n {namespace} get service {name} -o yaml"))
+            yield Cause("api.claimed_address", (CLUSTER,), what, lines, fix, LIKELY, "network.blocked")
 
 
 def cut_watches(seen: Evidence) -> Iterator[Cause]:

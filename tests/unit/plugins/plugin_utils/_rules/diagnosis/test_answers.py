@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis import watches
+from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis import services, watches
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis import rules_job
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.model import Evidence, Node
 
@@ -48,3 +48,31 @@ def test_an_idle_controller_manager_is_not_explained_by_an_earlier_outage(age: i
     job = {"ignored": [{"name": "kube-controller-manager", "objects": ["ReplicaSet a/b"]}]}
     (cause,) = rules_job.causes(Evidence([node], {"job": job}))
     assert ("connection refused" in str(cause.evidence)) == quoted
+
+
+VIP = "10.9.0.100"
+
+
+@pytest.mark.parametrize(
+    ("spec", "ingress", "rules"),
+    [
+        ({"externalIPs": [VIP]}, [], ["api.claimed_address", "api.load_balancer"]),
+        ({}, [{"ip": VIP, "ipMode": "VIP"}], ["api.claimed_address", "api.load_balancer"]),
+        ({}, [{"ip": VIP, "ipMode": "Proxy"}, {"hostname": "lb"}], ["api.load_balancer"]),
+        ({"externalIPs": ["10.9.0.101"]}, [], ["api.load_balancer"]),
+        ({"externalIPs": [VIP], "ports": [{"port": 443, "protocol": "TCP"}]}, [], ["api.load_balancer"]),
+        ({"externalIPs": [VIP], "ports": [{"port": 8443, "protocol": "UDP"}]}, [], ["api.load_balancer"]),
+    ],
+)
+def test_a_service_is_blamed_only_for_its_own_address_and_port(spec: Any, ingress: Any, rules: list[str]) -> None:
+    service = {
+        "metadata": {"namespace": "edge", "name": "gateway"},
+        "spec": {"ports": [{"port": 8443, "protocol": "TCP"}], **spec},
+        "status": {"loadBalancer": {"ingress": ingress}},
+    }
+    cluster = {"claims": services.claims_of(service)}
+    assert diagnose({"nodes": NODES, "cluster": cluster})["causes"] == []
+    peer = {"host": "endpoint", "address": "api.test", "port": 8443, "result": "refused", "detail": "refused"}
+    node = {"peers": [peer], "network": {"ends": {"endpoint": ["10.9.0.1", VIP]}}}
+    found = diagnose({"nodes": dict.fromkeys(NODES, node), "cluster": cluster})["causes"]
+    assert [cause["rule"] for cause in found] == rules
