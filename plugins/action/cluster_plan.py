@@ -41,8 +41,10 @@ class ActionModule(ActionBase):
         cluster = None
         if whole:
             cluster = cluster_parts.answered(here, options["compared"]) or self._cluster(here, task_vars or {})
-        if cluster is not None and here["kubeops_cni"] == cilium.NAME:
-            cluster = {**cluster, **cilium_rollout.compared(ControlPlanes(self, task_vars or {}), here)}
+        # A joining node can change the values of a running Cilium, which restarts the agents on all nodes.
+        joins_cilium = not whole and cilium.NAME in (here.live.get("networks") or ())
+        if (cluster is not None or joins_cilium) and here["kubeops_cni"] == cilium.NAME:
+            cluster = {**(cluster or {}), **cilium_rollout.compared(ControlPlanes(self, task_vars or {}), here)}
         beside = add_nodes.beside(here)
         plan = decide.decide(nodes, cluster, ROLES, add_nodes.changes(here, beside), add_nodes.drift(here))
         invalid = role_arguments.refusals(hosts_of_roles(here, plan), self._templar, task_vars or {})

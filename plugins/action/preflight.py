@@ -526,6 +526,7 @@ def observe(variables: Mapping[str, Any], inventory: Inventory, around: Surround
         live_nodes=live.get("pod_subnets") or (),
         live_networks=live.get("networks") or (),
         live_cilium=live.get("cilium_version") or "",
+        cilium_at_pod_sockets=bool(live.get("cilium_at_pod_sockets")),
         live_service_subnets=live.get("service_subnets"),
         in_service=bool(live.get("in_service")),
         rotating_ca=bool(live.get("rotating_ca")),

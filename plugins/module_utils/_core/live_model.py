@@ -40,6 +40,7 @@ class ForRoles(TypedDict, total=False):
     proxy_server: str
     networks: list[str]
     cilium_version: str
+    cilium_at_pod_sockets: bool
     network_policies: bool
     service_subnets: list[str]
     nvidia_plugins: list[str]

@@ -59,6 +59,8 @@ def probe(runner: Runner, *, manual: bool = True) -> Probed:
         ranges = service_ranges.read(api)
         enforced = policies.is_installed(api)
         flannel = config_map_data(api, "kube-flannel-cfg", "kube-flannel")
+        agents = [item["metadata"] for item in daemon_sets if item["metadata"]["name"] == "cilium"]
+        cilium = config_map_data(api, "cilium-config", agents[0]["namespace"]) if agents else {}
         coredns = api.get(object_path("deployments", "coredns", NAMESPACE, "apps/v1"))
     if not texts["kubeadm-config"]:
         return {}
@@ -86,6 +88,7 @@ def probe(runner: Runner, *, manual: bool = True) -> Probed:
         "network": network(daemon_sets, node["ready"]),
         "networks": installed.networks(daemon_sets),
         "cilium_version": next(iter(compatibility.cilium_versions(compatibility.installed(daemon_sets))), ""),
+        "cilium_at_pod_sockets": at_pod_sockets(cilium),
         "network_policies": enforced,
         "service_subnets": service_ranges.extra(ranges),
         "in_service": node["ready"] and (coredns is None or bool(coredns.get("status", {}).get("availableReplicas"))),
@@ -119,6 +122,12 @@ def advertised(pods: Iterable[Mapping[str, Any]]) -> dict[str, str]:
     servers = [pod for pod in pods if pod["metadata"]["labels"].get("component") == "kube-apiserver"]
     flags = {pod["spec"].get("nodeName", ""): by_hand.settings(pod).flags.get("advertise-address") for pod in servers}
     return {node: values[-1] for node, values in flags.items() if values}
+
+
+def at_pod_sockets(config: Mapping[str, str]) -> bool:
+    """Whether Cilium with this ConfigMap implements Services at the sockets of pods (pure; Cilium's pkg/kpr/kpr.go)."""
+    enabled = {name for name, value in config.items() if value.lower() in ("true", "strict")}
+    return bool(enabled & {"kube-proxy-replacement", "bpf-lb-sock"}) and "bpf-lb-sock-hostns-only" not in enabled
 
 
 def _manual(

@@ -35,6 +35,8 @@ KINDS = {
     "kata": Kind("", "containerd-shim-kata-v2", "io.containerd.kata.v2"),
     NVIDIA: Kind("/usr/bin/nvidia-container-runtime"),
 }
+# Their pods have a kernel of their own.
+SANDBOXES = ("runsc", "kata")
 
 
 @dataclass(frozen=True)
@@ -111,6 +113,14 @@ def own_paths(entries: object) -> list[str]:
     """The binaries that the entries name themselves; none if they are invalid, which preflight reports."""
     try:
         return [handler.path for handler in parse(entries) if handler.path]
+    except ValueError:
+        return []
+
+
+def sandboxes(entries: object) -> list[str]:
+    """The entries' names that are in SANDBOXES; none if they are invalid, which preflight reports."""
+    try:
+        return [handler.name for handler in parse(entries) if handler.name in SANDBOXES]
     except ValueError:
         return []
 

@@ -6,12 +6,11 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
 from ....module_utils._core.errors import Refusal
-from ....module_utils._core.mappings import leaves, merge, without
+from ....module_utils._core.mappings import leaves, merge, nested, without
 from ....module_utils._health.verify.model import UNINITIALIZED
 from ....module_utils._host.runtime import handlers
 from ....module_utils._kube import startup_taint
@@ -27,9 +26,6 @@ from .chart import Chart
 from .release import Package, Release
 
 NAME, VARIABLE = "cilium", cilium_values.VARIABLE
-# Their pods have a kernel of their own, so Cilium cannot translate a Service's address at the socket (Cilium's
-# Documentation/network/kubernetes/kubeproxy-free.rst).
-SANDBOXES = ("runsc", "kata")
 _PIN = pin(NAME)
 DIGESTS = {tag.removeprefix("v"): digest for tag, digest in {**_PIN.earlier, _PIN.version: _PIN.sha256}.items()}
 PUBLISHED = {"chart": NAME, "repository": "https://helm.cilium.io", "version": _PIN.number, "sha256": _PIN.sha256}
@@ -104,16 +100,13 @@ def _required_values(host: Host) -> dict[str, Any]:
     given = chart(host.get(VARIABLE), values).values
     at_sockets = (given["kubeProxyReplacement"], leaves(given).get(("socketLB", "enabled")))
     if any(map(cilium_values.is_on, at_sockets)) and _has_sandboxes(host):
-        values["socketLB"] = {"hostNamespaceOnly": True}
+        values.update(nested({cilium_values.HOST_SOCKETS_ONLY: True}))
     return values
 
 
 def _has_sandboxes(host: Host) -> bool:
-    found: set[str] = set()
-    for name in unique(host.group("control_plane"), host.group("workers")):
-        with suppress(ValueError):  # preflight reports it
-            found.update(handler.name for handler in handlers.parse(host.hostvars[name].get(NODE_RUNTIMES)))
-    return not found.isdisjoint(SANDBOXES)
+    nodes = unique(host.group("control_plane"), host.group("workers"))
+    return any(handlers.sandboxes(host.hostvars[name].get(NODE_RUNTIMES)) for name in nodes)
 
 
 def cluster_values(host: Host) -> dict[str, Any]:
@@ -163,7 +156,8 @@ def describe(host: Host, live: Release | None, version: str) -> Chart:
 
     A release that others installed gets this collection's defaults only with its next change, since they restart pods.
     """
-    given, recorded = host.get(VARIABLE), cilium_values.compatibility(live, version)
+    given = host.get(VARIABLE)
+    recorded = {**cilium_values.compatibility(live, version), **cilium_values.socket_scope(live)}
     if live and version == live.version:
         bare = chart(given, _required_values(host), version, recorded)
         if not cilium_values.differing(live, cilium_values.completed(bare.values, live)):

@@ -20,6 +20,9 @@ VARIABLE = "kubeops_cilium"
 KEPT = "(as in the cluster)"
 ENDPOINT = ("k8sServiceHost", "k8sServicePort")
 COMPATIBILITY = "upgradeCompatibility"
+# Cilium cannot translate a Service's address at a socket in a sandbox (Cilium's
+# Documentation/network/kubernetes/kubeproxy-free.rst).
+HOST_SOCKETS_ONLY = ("socketLB", "hostNamespaceOnly")
 # What the chart's templates/cilium-configmap.yaml assumes if its values.yaml has nothing.
 _POOL = "cluster-pool"
 _ASSUMED = {"ipam": {"mode": _POOL}, "kubeProxyReplacement": False}
@@ -60,6 +63,12 @@ def compatibility(live: Release | None, version: str) -> dict[str, str]:
     first = "{}.{}".format(*installed) if installed and installed < numbers(version)[:2] else ""
     recorded = live.values.get(COMPATIBILITY) or first
     return {COMPATIBILITY: recorded} if recorded else {}
+
+
+def socket_scope(live: Release | None) -> dict[str, Any]:
+    """HOST_SOCKETS_ONLY outlasts the inventory's last sandbox, because a change restarts every agent."""
+    value = leaves(live.values).get(HOST_SOCKETS_ONLY) if live else None
+    return nested({HOST_SOCKETS_ONLY: value}) if is_on(value) else {}
 
 
 def kept(values: Values) -> list[tuple[str, ...]]:

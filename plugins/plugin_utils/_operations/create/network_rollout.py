@@ -144,12 +144,23 @@ def apply_pod_network(control_planes: ControlPlanes, host: Host, options: Mappin
 
 def replace_agents_of(control_planes: ControlPlanes, host: Host, options: Mapping[str, Any]) -> Rollout | None:
     """Replace the pods of DaemonSets that helm has changed. Returns None if --limit left out some nodes."""
-    found = _call(control_planes, "network_rollout", {**options, "step": "outdated"})["rollout"]
+    found = with_new_nodes(host, _call(control_planes, "network_rollout", {**options, "step": "outdated"})["rollout"])
     rollout = Rollout.of(control_planes, host, found)
     if not replace_agents(rollout, {**found, "implements_services": True}):
         return None
     _call(control_planes, "network_rollout", {**options, "step": "finish"})
     return rollout
+
+
+def with_new_nodes(host: Host, found: Mapping[str, Any]) -> dict[str, Any]:
+    """Do not skip the nodes that have joined in this run. They are not Ready only because their agent is starting.
+
+    The DaemonSet might never update them: a node that is down stalls its rolling update.
+    """
+    known, playing = _linux_nodes(host), set(host["ansible_play_hosts"])
+    new = [node for node in found["skipped"] if known.get(node) in playing and not _has_joined(host, known[node])]
+    skipped = [node for node in found["skipped"] if node not in new]
+    return {**found, "nodes": [*found["nodes"], *new], "skipped": skipped}
 
 
 def replace_agents(rollout: Rollout, found: Mapping[str, Any]) -> bool:

@@ -46,6 +46,7 @@ class Observed:
     cluster_answers: a control plane has responded, which may be an excluded one.
     live_runtime: that control plane's container runtime, as its kubelet reports it.
     live_networks: the pod networks that the cluster has. live_cilium: the version in Cilium's DaemonSet.
+    cilium_at_pod_sockets: the running Cilium implements Services at the sockets of pods.
     live_service_subnets: its additional Service subnets; None if they were not read.
     in_service: that control plane node is Ready, and the cluster has DNS.
     proxy_server: the API server URL in kube-proxy's kubeconfig.
@@ -73,6 +74,7 @@ class Observed:
     live_service_subnets: Sequence[str] | None = None
     in_service: bool = False
     live_cilium: str = ""
+    cilium_at_pod_sockets: bool = False
 
     def nodes(self) -> Iterator[tuple[str, NodeFacts]]:
         """Observed hosts that are, or become, Linux nodes."""

@@ -10,12 +10,14 @@ from typing import TYPE_CHECKING
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding, some
 from ....module_utils._core.ip import as_address
+from ....module_utils._core.mappings import leaves
+from ....module_utils._host.runtime import handlers
 from ....module_utils._kubeadm.made_with import MIGRATE
-from ....module_utils._kubeadm.state import ABSENT
+from ....module_utils._kubeadm.state import ABSENT, COMPLETE
 from ....module_utils._network.cni import compatibility, policy_manifest
 from ....module_utils._operations.migration.network_model import SUPPORTED
 from ..._inventory.model import networks_or_none
-from ..._inventory.schema import BY_NAME, EXTRA_SERVICE_SUBNETS
+from ..._inventory.schema import BY_NAME, EXTRA_SERVICE_SUBNETS, NODE_RUNTIMES
 from .model import Observed, Thresholds, section
 from .targets import calico_uses_bgp
 
@@ -130,6 +132,28 @@ def cilium_kernel(observed: Observed, __: Thresholds) -> Iterator[Finding]:
             yield Finding("network.cilium_kernel", level, message, fix, (host,), "kubeops_cilium", version)
 
 
+def cilium_sandboxes(observed: Observed, __: Thresholds) -> Iterator[Finding]:
+    """Cilium does not see the sockets in a sandbox (Cilium's Documentation/network/kubernetes/kubeproxy-free.rst).
+
+    A run for all nodes sets the chart's value, unless the user has turned it off. No run changes another Cilium, so its
+    existing nodes get a warning.
+    """
+    inventory = observed.inventory
+    from_chart = inventory.value("kubeops_cni") == "cilium" and not inventory.is_given("cni_manifest")
+    own = leaves(inventory.mapping("kubeops_cilium")).get(("values", "socketLB", "hostNamespaceOnly"))
+    settled = from_chart and (str(own).lower() == "false" or {*observed.left_out}.isdisjoint(inventory.nodes))
+    if not observed.cilium_at_pod_sockets or settled or observed.migrating:
+        return
+    message = "its pods would reach no Service, because the running Cilium lacks socketLB.hostNamespaceOnly"
+    fix = "set that value to true where you manage Cilium"
+    if from_chart:
+        fix = "run create_cluster without --limit. It joins new hosts, and restarts Cilium's agents one node at a time"
+    for host, _facts in observed.nodes():
+        level = ERROR if from_chart or observed.state(host) != COMPLETE else WARNING
+        for name in handlers.sandboxes(inventory.value(NODE_RUNTIMES, host)):
+            yield Finding("network.cilium_sandbox", level, message, fix, (host,), NODE_RUNTIMES, name)
+
+
 def added_family(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """A Node's podCIDRs are immutable, and flanneld exits without one for each IP family of its configuration.
 
@@ -209,6 +233,7 @@ RULES = (
     second_network,
     service_subnets,
     cilium_kernel,
+    cilium_sandboxes,
     added_family,
     flannel_addresses,
 )

@@ -80,3 +80,18 @@ def test_wrong_options_for_the_cluster_do_not_fail_the_control_plane(monkeypatch
     monkeypatch.setattr(node_compare.cluster_parts, "of", lambda _host: [{"name": "verification"}])
     found = run(monkeypatch, node_compare, {"inventory_hostname": "cp1", "groups": {}})
     assert found == {"parts": {}, "differs": [], "not_compared": []}
+
+
+@pytest.mark.parametrize(("networks", "expected"), [(["cilium"], ["w1", "cluster"]), ([], ["w1"])])
+def test_a_running_cilium_is_planned_while_a_node_joins(
+    monkeypatch: pytest.MonkeyPatch, networks: list[str], expected: list[str]
+) -> None:
+    monkeypatch.setattr(cluster_plan.ActionModule, "validate_argument_spec", lambda *_: (None, {"compared": "parts"}))
+    monkeypatch.setattr(cluster_plan.ActionModule, "_templar", None, raising=False)
+    monkeypatch.setattr(cluster_plan, "ControlPlanes", lambda *_: None)
+    monkeypatch.setattr(cluster_plan, "hosts_of_roles", lambda *_: {})
+    monkeypatch.setattr(cluster_plan.cilium_rollout, "compared", lambda *_: {"cilium": {"changed": True}})
+    monkeypatch.setattr(Host, "live", {"networks": networks})
+    variables = {"kubeops_cni": "cilium", "groups": {"workers": ["w1"]}, "hostvars": {"w1": {}}}
+    found = run(monkeypatch, cluster_plan, {**variables, "inventory_hostname": "w1", "ansible_play_hosts": ["w1"]})
+    assert [change["host"] for change in found["changes"]] == expected

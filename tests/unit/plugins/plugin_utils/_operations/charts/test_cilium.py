@@ -119,6 +119,16 @@ def test_sandboxed_pods_reach_services(runtimes: Any, addons: Any, given: Any, e
     assert cilium.describe(node, None, NEW).values.get("socketLB", {}).get("hostNamespaceOnly") is expected
 
 
+@pytest.mark.parametrize(
+    ("given", "expected"), [({}, []), ({"socketLB": {"hostNamespaceOnly": False}}, [cilium_values.HOST_SOCKETS_ONLY])]
+)
+def test_removing_the_last_sandbox_changes_no_value(given: Any, expected: Any) -> None:
+    installed = cilium.describe(host("cni", kubeops_node_runtimes=["runsc"], kubeops_addons=[]), None, NEW)
+    live = running(dict(installed.values), OURS, NEW)
+    after = cilium.describe(host("cni", kubeops_addons=[], kubeops_cilium={"values": given}), live, NEW)
+    assert cilium_values.differing(live, after.values) == expected
+
+
 @pytest.mark.parametrize("subnet", ["", "10.0.0.0/16", "10.0.0.0/16,fd00::/56"])
 @pytest.mark.parametrize("addons", [[], ["kube-proxy"]])
 @pytest.mark.parametrize(

@@ -182,3 +182,19 @@ def test_only_rules_of_other_modes_are_removed(mode: str, removed: str) -> None:
         removal = step.data.get("removal")
         found += [*removal.rules, *removal.chains] if removal else [step.target]
     assert " ".join(found) == removed
+
+
+@pytest.mark.parametrize(
+    ("state", "playing", "nodes", "skipped"),
+    [
+        ("absent", NODES, ["cp1", "w1"], ["w2", "unlisted"]),
+        ("complete", NODES, ["cp1"], ["w1", "w2", "unlisted"]),
+        ("absent", ["cp1"], ["cp1"], ["w1", "w2", "unlisted"]),
+    ],
+)
+def test_a_node_that_has_just_joined_is_not_skipped(
+    state: str, playing: list[str], nodes: list[str], skipped: list[str]
+) -> None:
+    here = Host(host(*playing).variables, facts={"w1": {"kubernetes": {"state": state}}})
+    found = network_rollout.with_new_nodes(here, {"nodes": ["cp1"], "skipped": ["w1", "w2", "unlisted"]})
+    assert found == {"nodes": nodes, "skipped": skipped}
