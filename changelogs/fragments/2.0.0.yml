@@ -47,7 +47,7 @@ breaking_changes:
   - Cilium - a running Cilium keeps its version until you set ``version`` in ``kubeops_cilium``. Set it before you use a
     bundle with another version. New clusters get 1.20.6.
   - Cilium - without kube-proxy and with gVisor or Kata, the next ``create_cluster`` restarts the agents one node at a
-    time, so that these pods reach Services. Until then, ``add_nodes`` and runs with ``--limit`` refuse such nodes.
+    time, so that these pods reach Services. Until then, ``add_nodes`` and runs with ``--limit`` refuse to add these runtimes.
   - Cilium - ``create_cluster`` refuses to change the IPAM mode, or to drop kube-proxy. Use ``migrate_cluster`` for the
     latter.
   - Expiry - old copies of keys, files, etcd data and replaced objects expire after 90 days (``old_copies_days``), now

@@ -36,6 +36,7 @@ from ..plugin_utils._inventory.model import Inventory, Surroundings
 from ..plugin_utils._inventory.playbooks import BY_NAME, REPORT
 from ..plugin_utils._inventory.schema import CONTROL_PLANE, GROUPS, LEFT_ALONE, PREFIX, VARIABLES
 from ..plugin_utils._inventory.sizes import in_bytes
+from ..plugin_utils._operations.charts import cilium
 from ..plugin_utils._operations.etcd import decrypted
 from ..plugin_utils._output.report import existing as report
 from ..plugin_utils._rules.inventory import rules as inventory_rules
@@ -178,6 +179,8 @@ class ActionModule(OnceForAllHosts):
                 )
         else:
             seen = observe(variables, inventory, around, options["reachability"])
+            if seen.cilium_at_pod_sockets:
+                seen = replace(seen, cilium_from_chart=cilium.from_chart(of_task(self, variables)))
             found = node_rules.check(seen, thresholds(options["thresholds"]))
             if kubespray.control_planes(variables["groups"]):
                 reader = kubespray_variables.Reader(self._templar, variables, self._vault)
@@ -527,6 +530,8 @@ def observe(variables: Mapping[str, Any], inventory: Inventory, around: Surround
         live_networks=live.get("networks") or (),
         live_cilium=live.get("cilium_version") or "",
         cilium_at_pod_sockets=bool(live.get("cilium_at_pod_sockets")),
+        sandbox_nodes=live.get("sandbox_nodes") or (),
+        replacing="playbook_replacements" in variables,
         live_service_subnets=live.get("service_subnets"),
         in_service=bool(live.get("in_service")),
         rotating_ca=bool(live.get("rotating_ca")),

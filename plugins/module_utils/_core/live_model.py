@@ -41,6 +41,7 @@ class ForRoles(TypedDict, total=False):
     networks: list[str]
     cilium_version: str
     cilium_at_pod_sockets: bool
+    sandbox_nodes: list[str]
     network_policies: bool
     service_subnets: list[str]
     nvidia_plugins: list[str]

@@ -17,6 +17,7 @@ from .._core.runner import Runner
 from .._host.files.model import MARKER
 from .._host.hardening import probe as hardening
 from .._host.packages.repositories import of_apt
+from .._host.runtime import handlers
 from .._kube import api_object, kubeconfig, nvidia_plugin, static_pod
 from .._kube.api import admin, config_map_data, object_path
 from .._network import service_ranges
@@ -89,6 +90,11 @@ def probe(runner: Runner, *, manual: bool = True) -> Probed:
         "networks": installed.networks(daemon_sets),
         "cilium_version": next(iter(compatibility.cilium_versions(compatibility.installed(daemon_sets))), ""),
         "cilium_at_pod_sockets": at_pod_sockets(cilium),
+        "sandbox_nodes": [
+            item["metadata"]["name"]
+            for item in items
+            if any(handlers.label(name) in item["metadata"].get("labels", {}) for name in handlers.SANDBOXES)
+        ],
         "network_policies": enforced,
         "service_subnets": service_ranges.extra(ranges),
         "in_service": node["ready"] and (coredns is None or bool(coredns.get("status", {}).get("availableReplicas"))),

@@ -48,7 +48,7 @@ VALUES = {
 
 def from_chart(host: Host) -> bool:
     """Whether the pod network is Cilium's chart. A manifest in cni_manifest or in the bundle takes precedence."""
-    if host["kubeops_cni"] != NAME or host["cni_manifest"]:
+    if host["kubeops_cni"] != NAME or host.get("cni_manifest"):
         return False
     files = bundle_files.manifest(host["kubeops_bundle"]).get("files", ()) if _offline(host) else ()
     return not any((file.get("kind"), file.get("name")) == ("manifest", NAME) for file in files)

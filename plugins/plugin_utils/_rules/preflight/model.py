@@ -47,6 +47,8 @@ class Observed:
     live_runtime: that control plane's container runtime, as its kubelet reports it.
     live_networks: the pod networks that the cluster has. live_cilium: the version in Cilium's DaemonSet.
     cilium_at_pod_sockets: the running Cilium implements Services at the sockets of pods.
+    cilium_from_chart: create_cluster deploys Cilium's chart. sandbox_nodes: the Nodes that offer gVisor or Kata.
+    replacing: replace_control_plane has removed the old nodes, and now adds their replacements.
     live_service_subnets: its additional Service subnets; None if they were not read.
     in_service: that control plane node is Ready, and the cluster has DNS.
     proxy_server: the API server URL in kube-proxy's kubeconfig.
@@ -75,6 +77,9 @@ class Observed:
     in_service: bool = False
     live_cilium: str = ""
     cilium_at_pod_sockets: bool = False
+    cilium_from_chart: bool = False
+    sandbox_nodes: Sequence[str] = ()
+    replacing: bool = False
 
     def nodes(self) -> Iterator[tuple[str, NodeFacts]]:
         """Observed hosts that are, or become, Linux nodes."""

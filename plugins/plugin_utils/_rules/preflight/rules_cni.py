@@ -135,21 +135,22 @@ def cilium_kernel(observed: Observed, __: Thresholds) -> Iterator[Finding]:
 def cilium_sandboxes(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """Cilium does not see the sockets in a sandbox (Cilium's Documentation/network/kubernetes/kubeproxy-free.rst).
 
-    A run for all nodes sets the chart's value, unless the user has turned it off. No run changes another Cilium, so its
-    existing nodes get a warning.
+    A run for all nodes sets the chart's value, unless the user has turned it off. A node that had the sandbox before
+    gets a warning, so that playbooks can still repair or replace it.
     """
-    inventory = observed.inventory
-    from_chart = inventory.value("kubeops_cni") == "cilium" and not inventory.is_given("cni_manifest")
+    inventory, from_chart = observed.inventory, observed.cilium_from_chart
     own = leaves(inventory.mapping("kubeops_cilium")).get(("values", "socketLB", "hostNamespaceOnly"))
     settled = from_chart and (str(own).lower() == "false" or {*observed.left_out}.isdisjoint(inventory.nodes))
     if not observed.cilium_at_pod_sockets or settled or observed.migrating:
         return
     message = "its pods would reach no Service, because the running Cilium lacks socketLB.hostNamespaceOnly"
-    fix = "set that value to true where you manage Cilium"
+    fix = "first set it to true in the running Cilium. In a manifest, its name is bpf-lb-sock-hostns-only"
     if from_chart:
         fix = "run create_cluster without --limit. It joins new hosts, and restarts Cilium's agents one node at a time"
     for host, _facts in observed.nodes():
-        level = ERROR if from_chart or observed.state(host) != COMPLETE else WARNING
+        # Adopted nodes get their label only from the first create_cluster, which cannot change another Cilium.
+        had_it = inventory.node_name(host) in observed.sandbox_nodes or not from_chart
+        level = WARNING if observed.replacing or (had_it and observed.state(host) == COMPLETE) else ERROR
         for name in handlers.sandboxes(inventory.value(NODE_RUNTIMES, host)):
             yield Finding("network.cilium_sandbox", level, message, fix, (host,), NODE_RUNTIMES, name)
 

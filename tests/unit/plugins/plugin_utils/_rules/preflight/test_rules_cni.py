@@ -14,7 +14,8 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.preflight.m
 
 GROUPS = {"control_plane": ["cp1"], "workers": ["w1", "w2"], "load_balancers": ["lb1"]}
 JOINED = {"facts": {"w1": {"kubernetes": {"state": "complete"}}}}
-CREATE, ELSEWHERE = "run create_cluster without --limit", "set that value to true where you manage Cilium"
+CREATE, ELSEWHERE = "run create_cluster without --limit", "first set it to true in the running Cilium"
+UNMANAGED = {"cilium_from_chart": False, "left_out": ()}
 
 
 def own(value: Any) -> dict[str, Any]:
@@ -53,15 +54,16 @@ def test_whether_cilium_needs_the_sockets_of_pods(config: dict[str, str], expect
         pytest.param({}, {**JOINED, "migrating": True}, None, id="a migration"),
         pytest.param({"kubeops_node_runtimes": ["crun"]}, {}, None, id="no sandbox"),
         pytest.param({"kubeops_node_runtimes": "runsc"}, {}, None, id="invalid"),
-        pytest.param({"kubeops_cni": "none"}, {"left_out": ()}, ("error", ELSEWHERE), id="unmanaged"),
-        pytest.param({"cni_manifest": "cilium.yml"}, {}, ("error", ELSEWHERE), id="manifest"),
-        pytest.param({"kubeops_cni": "none"}, JOINED, ("warning", ELSEWHERE), id="unmanaged, and joined"),
+        pytest.param({}, {**JOINED, "sandbox_nodes": ["w1"]}, ("warning", CREATE), id="it had the sandbox before"),
+        pytest.param({}, {"replacing": True}, ("warning", CREATE), id="a removed control plane node returns"),
+        pytest.param({}, UNMANAGED, ("error", ELSEWHERE), id="unmanaged"),
+        pytest.param({}, {**UNMANAGED, **JOINED}, ("warning", ELSEWHERE), id="unmanaged, and joined"),
     ],
 )
 def test_sandboxes(variables: dict[str, Any], run: dict[str, Any], expected: tuple[str, str] | None) -> None:
-    inventory = Inventory(GROUPS, {"w1": {"kubeops_cni": "cilium", "kubeops_node_runtimes": ["runsc"], **variables}})
+    inventory = Inventory(GROUPS, {"w1": {"kubeops_node_runtimes": ["runsc"], **variables}})
     adding = {"facts": {"w1": {}}, "left_out": ("cp1", "w2", "lb1"), "cilium_at_pod_sockets": True}
-    seen = Observed(inventory, Surroundings(date(2026, 9, 1)), **{**adding, **run})
+    seen = Observed(inventory, Surroundings(date(2026, 9, 1)), **{"cilium_from_chart": True, **adding, **run})
     found = [
         (finding.level, finding.fix.partition(".")[0]) for finding in rules_cni.cilium_sandboxes(seen, Thresholds())
     ]
