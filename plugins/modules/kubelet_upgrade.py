@@ -63,7 +63,7 @@ from ..module_utils._core.plan import Plan, Step, refuse
 from ..module_utils._core.runner import Runner
 from ..module_utils._host import static_pods
 from ..module_utils._host.runtime import cri
-from ..module_utils._kubeadm import component, containers, failure, journal, kubelet, upgrade_act
+from ..module_utils._kubeadm import component, containers, failure, journal, kubelet, only_control_plane, upgrade_act
 from ..module_utils._kubeadm.local_health import KUBELET
 
 LOCK_TIMEOUT = 300.0
@@ -122,7 +122,7 @@ def running(module: AnsibleModule, runner: Runner, target: str) -> dict[str, Any
         return planned.as_result()
     before = _static_pods() if planned.changed and kubelet.replaces_static_pods(seen.running, target) else {}
     if planned.changed:
-        _restart(runner)
+        _restart(runner, before)
     _verify(runner, target, module.params["timeout"], before)
     return planned.as_result()
 
@@ -133,10 +133,13 @@ def _static_pods() -> dict[str, cri.Container]:
     return {name: container for name, container in containers.newest().items() if name in own} if own else {}
 
 
-def _restart(runner: Runner) -> None:
+def _restart(runner: Runner, before: Mapping[str, cri.Container]) -> None:
     with journal.exclusive(LOCK_TIMEOUT):
         upgrade_act.prepare()
+        only = bool(before) and only_control_plane.is_this_node()
         component.Kubelet(runner).reload()
+        if only:
+            component.start_together(runner, before)
 
 
 def _verify(runner: Runner, target: str, timeout: float, before: Mapping[str, cri.Container]) -> None:

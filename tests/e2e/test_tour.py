@@ -214,9 +214,10 @@ def test_the_upgrade_is_rehearsed_without_a_restart(tour: Tour, version: str) ->
 
 @step("upgrade_cluster", new_pod=True)
 def test_upgrade_by_one_minor_version(tour: Tour, version: str) -> None:
-    """Only the long tests restart etcd. The kubelet waits for an API server without etcd, which takes 100 s."""
+    """Only the long tests restart etcd."""
     tour.configure(kubeops_version=version)
-    tour.play("upgrade_cluster", upgrade_cluster_etcd=FULL, kubeops_version=as_target(version))
+    run = tour.play("upgrade_cluster", upgrade_cluster_etcd=FULL, kubeops_version=as_target(version))
+    print(*re.findall(r"the longest outage was [\d.]+ s", " ".join(run.output.split()))[-1:])
     assert Client(tour).api("GET", "/version")["gitVersion"] == f"v{version}"
     images = tour.kubectl("cp1", "-n kube-system get pods -o jsonpath='{.items[*].spec.containers[*].image}'").split()
     assert {image.rpartition(":")[2] for image in images if "/kube-" in image} == {f"v{version}"}

@@ -8,10 +8,12 @@ To stop a static pod and leave it stopped, as a restore does, see _host/static_p
 
 from __future__ import annotations
 
+import time
 from abc import ABC, abstractmethod
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from contextlib import contextmanager, nullcontext, suppress
+from contextlib import ExitStack, contextmanager, nullcontext, suppress
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 
 from .._core import clock, files, paths, processes
@@ -21,7 +23,18 @@ from .._etcd import leader, quorum
 from .._host import static_pods
 from .._host.runtime import cri
 from .._kube import api
-from . import api_storage, containers, failure, kubelet_server, kubelet_unit, local_health, mirror_pods, own_etcd
+from . import (
+    api_storage,
+    containers,
+    failure,
+    kubelet,
+    kubelet_server,
+    kubelet_unit,
+    local_health,
+    mirror_pods,
+    only_control_plane,
+    own_etcd,
+)
 from .local_health import API_SERVER, ETCD, KUBELET
 
 # For deciding whether it worked before the change.
@@ -216,7 +229,7 @@ class StaticPod(Component):
             return
         seconds = self._successor_seconds()
         with suppress(KubeopsError):  # it may have exited meanwhile; the caller waits for a new container
-            containers.stop(self.name, STOP_SECONDS)
+            containers.stop(self.name, self._stop_seconds())
         if not (before and clock.until(lambda: self.instance() != before, seconds, POLL_SECONDS)):
             Kubelet(self.runner).reload()  # it keeps the back-off in memory only
 
@@ -227,13 +240,14 @@ class StaticPod(Component):
 
     def replace(self, texts: Mapping[str, str], *, roll_back: bool = True) -> None:
         precautions = self._replacing_etcd() if self.name == ETCD and not self.alone else nullcontext()
-        with precautions, mirror_pods.synced_promptly([self.name]):
+        watchers = mirror_pods.synced_promptly([self.name]) if self.alone else promptly(self.runner, [self.name])
+        with precautions, watchers:
             super().replace(texts, roll_back=roll_back)
 
     def replace_offline(self, texts: Mapping[str, str], *, clients: Sequence[str] = ()) -> None:
         """Replace files while the kubelet is stopped, so that it starts the pod as after a boot. Does not wait.
 
-        For a node that serves nobody: a running kubelet removes no pod until an API server has responded (deletePod in
+        Where no API server can respond: a running kubelet removes no pod until an API server has responded (deletePod in
         pkg/kubelet/kubelet.go). clients: static pods to stop first, because etcd waits for their connections.
         """
         kubelet_unit.stop(self.runner)
@@ -245,10 +259,15 @@ class StaticPod(Component):
         finally:
             kubelet_unit.start(self.runner)
 
+    def _stop_seconds(self) -> int:
+        if self.name == API_SERVER and only_control_plane.is_this_node():
+            return only_control_plane.stop_seconds(static_pods.active_text(API_SERVER))
+        return STOP_SECONDS
+
     def _successor_seconds(self) -> float:
         """How long to wait for the kubelet to replace the container, before the kubelet is restarted."""
         if self.name == ETCD:
-            return ETCD_BACK_OFF_SECONDS
+            return 0.0 if backs_off(ETCD) and _is_only_etcd() else ETCD_BACK_OFF_SECONDS
         return 0.0 if backs_off(self.name) else BACK_OFF_SECONDS
 
     def _ends(self, container: str) -> bool:
@@ -267,10 +286,46 @@ class StaticPod(Component):
                 api_storage.require_working(HEALTH_SECONDS)
 
 
+@contextmanager
+def promptly(runner: Runner, names: Collection[str]) -> Iterator[None]:
+    """For a block that may replace the manifests of these components: start the new pods without the kubelet's delays.
+
+    Raises KubeopsError before the block if the only etcd member needs a restart of the kubelet, and that fails.
+    """
+    with ExitStack() as watchers:
+        if ETCD in names and _is_only_etcd():
+            # A kubelet that cannot start any more must show that while the API is still up.
+            Kubelet(runner).restart()
+            time.sleep(kubelet_server.START_SECONDS)
+            etcd = StaticPod(runner, ETCD)
+            restart = partial(etcd.replace_offline, {}, clients=[API_SERVER])
+            watchers.enter_context(only_control_plane.watching_etcd(restart))
+        if API_SERVER in names and only_control_plane.is_this_node():
+            watchers.enter_context(only_control_plane.watching_api_server())
+        watchers.enter_context(mirror_pods.synced_promptly(names))
+        yield
+
+
+def start_together(runner: Runner, before: Mapping[str, cri.Container]) -> None:
+    """Once a new kubelet begins to replace these containers of the only control plane, start all as after a boot.
+
+    It starts the new pods beside the old ones, which it kills a few seconds later (HandlePodCleanups in
+    pkg/kubelet/kubelet_pods.go). Until then their ports are in use, so they exit and have to back off. A kubelet that
+    does not work replaces nothing, and the API stays up.
+    """
+
+    def begun() -> bool:
+        return any(containers.running(name) != before[name].id for name in before.keys() & {ETCD, API_SERVER})
+
+    if clock.until(begun, kubelet.REPLACE_SECONDS, POLL_SECONDS):
+        last = ETCD if ETCD in before else API_SERVER
+        StaticPod(runner, last).replace_offline({}, clients=[name for name in before if name != ETCD])
+
+
 def backs_off(name: str) -> bool:
     """Whether the kubelet would delay the next start of this static pod."""
-    found, kubelet = containers.newest().get(name), processes.started([KUBELET]).get(KUBELET, 0.0)
-    return found is not None and will_back_off(found, kubelet, clock.now().timestamp())
+    found, began = containers.newest().get(name), processes.started([KUBELET]).get(KUBELET, 0.0)
+    return found is not None and will_back_off(found, began, clock.now().timestamp())
 
 
 def will_back_off(container: cri.Container, kubelet_began: float, now: float) -> bool:
@@ -288,6 +343,10 @@ def transfer_leadership() -> str:
         return ""
     # Members that have just restarted respond a little later.
     return clock.watch(lambda: leader.transfer(etcd), lambda _successor: True, LEADER_SECONDS)
+
+
+def _is_only_etcd() -> bool:
+    return only_control_plane.is_this_node() and not _has_other_members()
 
 
 def _has_other_members() -> bool:

@@ -23,9 +23,11 @@ def running(name: str) -> str:
 
 
 def stop(name: str, grace: int = 0) -> None:
-    """Stop a component's container, if it runs. The kubelet starts a new one."""
-    if container := running(name):
-        cri.local().stop_container(container, grace)
+    """Stop a component's container, if it runs, also that of an older pod. The kubelet starts a new one."""
+    runtime, pod = cri.local(), newest().get(name, cri.Container()).pod
+    for found in runtime.containers():
+        if found.running and (found.namespace, found.pod, found.name) == (NAMESPACE, pod, name):
+            runtime.stop_container(found.id, grace)
 
 
 def require_image(image: str, runtime: cri.Client | None = None) -> None:

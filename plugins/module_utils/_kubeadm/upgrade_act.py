@@ -40,7 +40,6 @@ from . import (
     kubelet_flags,
     kubelet_server,
     local_health,
-    mirror_pods,
     output,
     own_etcd,
     probe,
@@ -120,7 +119,8 @@ def act(runner: Runner, target: str, action: str, settings: upgrade.Settings) ->
     if action == upgrade.APPLY:
         with suppress(KubeopsError), admin() as api:  # kubeadm's own checks report an unhealthy cluster
             await_leaders(api, LEADER_SECONDS)
-    with _arguments(target, action, settings) as arguments, mirror_pods.synced_promptly(static_pods.active()):
+    names = [name for name in static_pods.active() if settings.etcd_upgrade or name != local_health.ETCD]
+    with _arguments(target, action, settings) as arguments, component.promptly(runner, names):
         argv = ["upgrade", action, *arguments, *(["--yes"] if action == upgrade.APPLY else [])]
         return run_patiently(runner, argv, WATCH_SECONDS)
 
