@@ -244,20 +244,19 @@ class StaticPod(Component):
         with precautions, watchers:
             super().replace(texts, roll_back=roll_back)
 
-    def replace_offline(self, texts: Mapping[str, str], *, clients: Sequence[str] = ()) -> None:
+    def replace_offline(self, texts: Mapping[str, str], *, clients: Sequence[str] = (), grace: int = 0) -> None:
         """Replace files while the kubelet is stopped, so that it starts the pod as after a boot. Does not wait.
 
-        Where no API server can respond: a running kubelet removes no pod until an API server has responded (deletePod in
-        pkg/kubelet/kubelet.go). clients: static pods to stop first, because etcd waits for their connections.
+        For a node that serves nobody: a running kubelet removes no pod until an API server has responded (deletePod in
+        pkg/kubelet/kubelet.go). clients: static pods to stop first, because etcd waits for their connections. Each is
+        killed after `grace` seconds.
         """
-        kubelet_unit.stop(self.runner)
-        try:
-            static_pods.stop_sandboxes(clients)
-            containers.stop(self.name, int(WORKED_SECONDS))
-            static_pods.stop_sandboxes([self.name])
+        with kubelet_unit.paused(self.runner):
+            for client in clients:
+                containers.stop(client, grace)
+            containers.stop(self.name, STOP_SECONDS if self.name == ETCD else int(WORKED_SECONDS))
+            static_pods.stop_sandboxes([*clients, self.name])
             self._write(texts)
-        finally:
-            kubelet_unit.start(self.runner)
 
     def _stop_seconds(self) -> int:
         if self.name == API_SERVER and only_control_plane.is_this_node():
@@ -297,8 +296,9 @@ def promptly(runner: Runner, names: Collection[str]) -> Iterator[None]:
             # A kubelet that cannot start any more must show that while the API is still up.
             Kubelet(runner).restart()
             time.sleep(kubelet_server.START_SECONDS)
-            etcd = StaticPod(runner, ETCD)
-            restart = partial(etcd.replace_offline, {}, clients=[API_SERVER])
+            # Without etcd, the API server's shutdown would hang for 20 s (Stop in
+            # pkg/controlplane/controller/kubernetesservice/controller.go), so it gets no grace period.
+            restart = partial(StaticPod(runner, ETCD).replace_offline, {}, clients=[API_SERVER])
             watchers.enter_context(only_control_plane.watching_etcd(restart))
         if API_SERVER in names and only_control_plane.is_this_node():
             watchers.enter_context(only_control_plane.watching_api_server())
@@ -318,8 +318,9 @@ def start_together(runner: Runner, before: Mapping[str, cri.Container]) -> None:
         return any(containers.running(name) != before[name].id for name in before.keys() & {ETCD, API_SERVER})
 
     if clock.until(begun, kubelet.REPLACE_SECONDS, POLL_SECONDS):
-        last = ETCD if ETCD in before else API_SERVER
-        StaticPod(runner, last).replace_offline({}, clients=[name for name in before if name != ETCD])
+        last = StaticPod(runner, ETCD if ETCD in before else API_SERVER)
+        clients = [name for name in before if name != ETCD]
+        last.replace_offline({}, clients=clients, grace=only_control_plane.DRAIN_SECONDS)
 
 
 def backs_off(name: str) -> bool:

@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 
 from .._core import processes
 from .._core.errors import KubeopsError, Refusal
@@ -16,6 +17,7 @@ from .._kube import static_pod
 
 TIMEOUT_SECONDS = 120.0
 API_SERVER = "kube-apiserver"
+RETURN_UNIT, RETURN_SECONDS = "kubeops-kubelet-return", 60
 
 
 def start(runner: Runner) -> None:
@@ -31,6 +33,21 @@ def stop(runner: Runner) -> None:
 def restart(runner: Runner) -> None:
     """Restart the unit, so that the kubelet reads its files again."""
     _systemctl(runner, "restart")
+
+
+@contextmanager
+def paused(runner: Runner) -> Iterator[None]:
+    """Stop the unit for a short block. If this process is killed meanwhile, a timer starts it again."""
+    cancel = ["systemctl", "stop", f"{RETURN_UNIT}.timer"]
+    timer = [f"--unit={RETURN_UNIT}", f"--on-active={RETURN_SECONDS}", "--timer-property=AccuracySec=1"]
+    runner.run(cancel, timeout=30, check=False)  # that of a killed run
+    runner.run(["systemd-run", "--collect", "--quiet", *timer, "systemctl", "start", "kubelet"], timeout=30)
+    try:
+        stop(runner)
+        yield
+    finally:
+        start(runner)
+        runner.run(cancel, timeout=30, check=False)
 
 
 def _systemctl(runner: Runner, verb: str) -> None:

@@ -11,15 +11,13 @@ Left alone, the kubelet and the API server wait for three things:
   pkg/kubelet/pod_workers.go). mirror_pods.py ends that wait, but needs another API server.
 - Before the new etcd starts, the kubelet deletes the old mirror pod. An API server without etcd takes 34 s to fail that
   request (tryReconcileMirrorPods in pkg/kubelet/kubelet.go).
-
-If a watcher of this file fails, the new pod merely starts later.
 """
 
 from __future__ import annotations
 
 import threading
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 
 from .._core import clock, duration, paths
@@ -59,40 +57,47 @@ def stop_seconds(manifest: str) -> int:
     return min(STOP_SECONDS, DRAIN_SECONDS + round(delay.total_seconds()))
 
 
+def watching_etcd(restart: Callable[[], None]) -> AbstractContextManager[None]:
+    """Call restart for every new etcd manifest of the block."""
+    return _watching(ETCD, lambda _stop: restart())
+
+
+def watching_api_server() -> AbstractContextManager[None]:
+    """For every new API server manifest of the block, end the old pod and make the kubelet start the new one.
+
+    The kubelet keeps running. Up to 1.34, its restart can mark ready pods as not ready (KEP-4781).
+    """
+    seconds = stop_seconds(static_pods.active_text(API_SERVER))
+
+    def hasten(stop: threading.Event) -> None:
+        old = {sandbox.uid for sandbox in _sandboxes()}
+        _end_shutdown(seconds, stop)
+        if _await_removal(old, stop) and not any(sandbox.ready for sandbox in _sandboxes()):
+            _add_again()
+
+    return _watching(API_SERVER, hasten)
+
+
 @contextmanager
-def watching_etcd(restart: Callable[[], None]) -> Iterator[None]:
-    """Call restart for every new etcd manifest of the block, also for that of a rollback."""
-    first = _revision(ETCD)
+def _watching(name: str, react: Callable[[threading.Event], None]) -> Iterator[None]:
+    """A rollback is a new manifest too. Errors of react are reported only if the block fails, as a possible cause."""
+    first, errors = _revision(name), list[str]()
 
     def watch(stop: threading.Event) -> None:
         revision = first
-        while revision := _next_revision(ETCD, revision, stop):
-            with suppress(KubeopsError, OSError):
-                restart()
+        while revision := _next_revision(name, revision, stop):
+            try:
+                react(stop)
+            except (KubeopsError, OSError) as error:  # noqa: PERF203 - once for each manifest
+                errors.append(f"while {name} restarted: {error}")
 
-    # No timeout: restart stops the kubelet, and must get to start it again.
-    with clock.meanwhile(watch, None):
-        yield
-
-
-@contextmanager
-def watching_api_server() -> Iterator[None]:
-    """If the block replaces the API server's manifest, end the old pod and make the kubelet start the new one.
-
-    The kubelet keeps running. Up to 1.34, its restart would mark ready pods as not ready (KEP-4781).
-    """
-    first, seconds = _revision(API_SERVER), stop_seconds(static_pods.active_text(API_SERVER))
-
-    def watch(stop: threading.Event) -> None:
-        with suppress(KubeopsError, OSError):
-            if _next_revision(API_SERVER, first, stop):
-                old = {sandbox.uid for sandbox in _sandboxes()}
-                _end_shutdown(seconds, stop)
-                if _await_removal(old, stop) and not any(sandbox.ready for sandbox in _sandboxes()):
-                    _add_again()
-
-    with clock.meanwhile(watch, REQUEST_SECONDS):
-        yield
+    try:
+        # No timeout: a reaction that has stopped the kubelet must get to start it again.
+        with clock.meanwhile(watch, None):
+            yield
+    except KubeopsError as error:
+        error.seen = "; ".join(filter(None, (error.seen, *errors)))
+        raise
 
 
 def _revision(name: str) -> str:
@@ -130,11 +135,11 @@ def _add_again() -> None:
     """Move the manifest away and back, as kubeadm does to restart etcd.
 
     The kubelet starts such a pod in its next housekeeping, within 2 s (HandlePodCleanups in
-    pkg/kubelet/kubelet_pods.go). The first rename is not synced, so that the manifest is gone only for an instant.
+    pkg/kubelet/kubelet_pods.go). It ignores hidden files. Only the second rename is synced, so that the manifest is
+    gone for just an instant.
     """
-    Path(static_pods.STOPPED).mkdir(mode=0o700, parents=True, exist_ok=True)
-    static_pods.manifest(API_SERVER).rename(static_pods.stopped_manifest(API_SERVER))
-    static_pods.start([API_SERVER])
+    manifest = static_pods.manifest(API_SERVER)
+    static_pods.move(manifest.rename(manifest.with_name(f".{manifest.name}")), manifest)
 
 
 def _sandboxes() -> list[cri.Sandbox]:

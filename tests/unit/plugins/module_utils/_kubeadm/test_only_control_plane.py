@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import threading
 from contextlib import nullcontext
 from types import SimpleNamespace
 
@@ -83,6 +84,24 @@ def test_a_missing_manifest_is_no_new_one(seen, expected, monkeypatch):
     assert only_control_plane._next_revision(ETCD, "old", polls) == expected
 
 
+def test_a_failed_block_names_the_error_of_its_watcher(monkeypatch):
+    revisions, reacted = iter(["old"]), threading.Event()
+
+    def restart():
+        reacted.set()
+        raise KubeopsError("systemctl start kubelet failed")
+
+    def upgrade():
+        with only_control_plane.watching_etcd(restart):
+            reacted.wait(60)
+            raise KubeopsError("kubeadm failed", seen="timeout")
+
+    monkeypatch.setattr(only_control_plane, "_revision", lambda _name: next(revisions, "new"))
+    with pytest.raises(KubeopsError, match="kubeadm failed") as raised:
+        upgrade()
+    assert raised.value.seen == "timeout; while etcd restarted: systemctl start kubelet failed."
+
+
 @pytest.fixture
 def done(monkeypatch):
     calls = []
@@ -125,7 +144,7 @@ def test_pods_stop_only_for_a_kubelet_that_replaces_them(names, replaced, expect
     monkeypatch.setattr(component.kubelet, "REPLACE_SECONDS", 0.0)
     monkeypatch.setattr(containers, "running", lambda name: "" if name == replaced else "old")
     monkeypatch.setattr(
-        component.StaticPod, "replace_offline", lambda pod, _texts, clients: calls.append((pod.name, clients))
+        component.StaticPod, "replace_offline", lambda pod, _texts, clients, grace: calls.append((pod.name, clients))
     )
     component.start_together(None, dict.fromkeys(names, cri.Container("old")))
     assert calls == expected
