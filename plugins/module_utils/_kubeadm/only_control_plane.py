@@ -101,7 +101,15 @@ def _watching(name: str, react: Callable[[threading.Event], None]) -> Iterator[N
 
 
 def _revision(name: str) -> str:
-    return static_pods.active_text(name)
+    """Identifies a manifest; empty if there is none.
+
+    In a patch upgrade, kubeadm restarts etcd with a new file of the same text (upgradeComponent in
+    cmd/kubeadm/app/phases/upgrade/staticpods.go). So the inode counts too.
+    """
+    try:
+        return f"{static_pods.manifest(name).stat().st_ino} {static_pods.manifest(name).read_text(encoding='utf-8')}"
+    except FileNotFoundError:
+        return ""
 
 
 def _next_revision(name: str, revision: str, stop: threading.Event) -> str:
