@@ -236,6 +236,8 @@ class StaticPod(Component):
     def restart(self) -> None:
         if self.name == ETCD:
             transfer_leadership()
+            if backs_off(ETCD) and _is_only_etcd():
+                Kubelet(self.runner).restart()  # the API would be down for the whole back-off
         super().restart()
 
     def replace(self, texts: Mapping[str, str], *, roll_back: bool = True) -> None:
@@ -266,7 +268,7 @@ class StaticPod(Component):
     def _successor_seconds(self) -> float:
         """How long to wait for the kubelet to replace the container, before the kubelet is restarted."""
         if self.name == ETCD:
-            return 0.0 if backs_off(ETCD) and _is_only_etcd() else ETCD_BACK_OFF_SECONDS
+            return ETCD_BACK_OFF_SECONDS
         return 0.0 if backs_off(self.name) else BACK_OFF_SECONDS
 
     def _ends(self, container: str) -> bool:
