@@ -137,6 +137,7 @@ minor_changes:
   - Upgrades - upgrades, patches and migrations skip workers that have not been Ready for five minutes, or that die
     before their turn, and a later run catches them up. All three print their progress and the time left.
   - Upgrades - ``upgrade_cluster`` ends with a backup, and updates ``control_plane_kubeconfig_dest``.
+  - Upgrades - with one control plane node, a restart of etcd or the API server stops the API for a much shorter time.
   - Versions - Kubernetes 1.37 is supported. Preflight warns that 1.38 is untested.
   - Versions - ``kubeops_version`` may be a minor version, such as ``"1.37"``. New clusters and upgrades then get the
     newest patch release.

@@ -131,6 +131,19 @@ def test_what_is_watched(names, only, other_members, expected, done, monkeypatch
 
 
 @pytest.mark.parametrize(
+    ("only", "backs_off", "expected"),
+    [(True, True, ["kubelet", ETCD]), (True, False, [ETCD]), (False, True, [ETCD])],
+)
+def test_the_back_off_of_the_only_etcd_ends_before_it_stops(only, backs_off, expected, done, monkeypatch):
+    monkeypatch.setattr(component, "transfer_leadership", str)
+    monkeypatch.setattr(component, "_is_only_etcd", lambda: only)
+    monkeypatch.setattr(component, "backs_off", lambda _name: backs_off)
+    monkeypatch.setattr(component.Component, "restart", lambda pod: done.append(pod.name))
+    component.StaticPod(None, ETCD).restart()
+    assert done == expected
+
+
+@pytest.mark.parametrize(
     ("names", "replaced", "expected"),
     [
         pytest.param([ETCD, API_SERVER, "kube-scheduler"], ETCD, [(ETCD, [API_SERVER, "kube-scheduler"])]),
