@@ -65,12 +65,15 @@ def test_without_clients_the_kubelet_only_starts_it_again(tmp_path: Path, monkey
 
     monkeypatch.setattr(paths, "MANIFESTS", str(tmp_path))
     monkeypatch.setattr(Runner, "run", run)
-    monkeypatch.setattr(containers, "newest", dict)
+    monkeypatch.setattr(containers, "stop", lambda name, _grace: done.append(f"stop {name}"))
     monkeypatch.setattr(probe, "own_node", lambda _url: {})
-    monkeypatch.setattr(static_pods, "stop_sandboxes", lambda names: done.append(f"stop {' '.join(names)}"))
+    monkeypatch.setattr(static_pods, "stop_sandboxes", lambda names: done.append(f"end {' '.join(names)}"))
     StaticPod("cp1", "https://192.0.2.11:2380", in_use=False).restart()
+    cancel, timer = "systemctl stop kubeops-kubelet-return.timer", done.pop(1)
+    assert timer.startswith("systemd-run") and timer.endswith("systemctl start kubelet (alone)")
     assert done == [
-        "systemctl stop kubelet (alone)", "stop kube-apiserver", "stop etcd", "systemctl start kubelet (settled)"
+        f"{cancel} (alone)", "systemctl stop kubelet (alone)", "stop kube-apiserver", "stop etcd",
+        "end kube-apiserver etcd", "systemctl start kubelet (settled)", f"{cancel} (settled)",
     ]  # fmt: skip
 
 

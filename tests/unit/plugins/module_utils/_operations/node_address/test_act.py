@@ -126,7 +126,8 @@ def test_the_kubelet_begins_anew_where_its_api_server_is_gone(
         act.component.Component, "require_healthy", lambda one: restarts.append(f"waited for {one.name}")
     )
     monkeypatch.setattr(act.component.static_pods, "stop_sandboxes", lambda _names: None)
-    monkeypatch.setattr(act.component.containers, "running", lambda name: "1a" if name == "kube-apiserver" else "")
+    running = cri.Container("1a", running=True, name="kube-apiserver", namespace="kube-system")
+    monkeypatch.setattr(cri.Client, "containers", lambda _client: [running])
     monkeypatch.setattr(cri.Client, "stop_container", lambda _client, name, _grace: restarts.append(f"stop {name}"))
 
     def run(argv: Sequence[str], **_options: object) -> None:
@@ -138,7 +139,7 @@ def test_the_kubelet_begins_anew_where_its_api_server_is_gone(
     planned = plan.plan([NEW], ENDPOINT, probe.observe(runner, []))
     act.carry_out(act.Node(runner, NEW, []), replace(planned, steps=planned.steps[4:6]))
     started = f"systemctl start kubelet https://{NEW}:6443"
-    assert restarts == [
+    assert [step for step in restarts if "kubeops-kubelet-return" not in step] == [
         "systemctl stop kubelet", started, "waited for etcd",
         "systemctl stop kubelet", "stop 1a", started, "waited for kube-apiserver",
     ]  # fmt: skip
