@@ -12,8 +12,14 @@ NAMESPACE = "kube-system"
 
 
 def newest() -> dict[str, cri.Container]:
-    """The newest container of each component, running or not, by the component's name."""
-    return {found.name: found for found in cri.local().containers() if found.namespace == NAMESPACE}
+    """The newest container of each component, running or not, by the component's name.
+
+    Only static pods count. Others, such as that of Cilium's Cluster Mesh, can have a container named etcd too.
+    """
+    runtime = cri.local()
+    listed = [found for found in runtime.containers() if found.namespace == NAMESPACE]
+    others = {pod.name for pod in runtime.sandboxes() if pod.namespace == NAMESPACE and pod.source == "api"}
+    return {found.name: found for found in listed if found.pod not in others}
 
 
 def running(name: str) -> str:

@@ -166,12 +166,16 @@ def test_pods_stop_only_for_a_kubelet_that_replaces_them(names, replaced, expect
 def test_an_etcd_that_runs_beside_its_successor_is_stopped_gracefully(monkeypatch):
     own = {"name": ETCD, "pod": "etcd-cp1", "namespace": "kube-system"}
     found = [
-        cri.Container("workload", running=True, **{**own, "pod": "clustermesh-apiserver"}),
         cri.Container("old", running=True, **own),
         cri.Container("new", exited=True, **own),
+        cri.Container("workload", running=True, **{**own, "pod": "clustermesh-apiserver"}),
     ]
+    sources = {"etcd-cp1": "file", "clustermesh-apiserver": "api"}
+    pods = [cri.Sandbox("", name, "kube-system", source=source) for name, source in sources.items()]
     stopped = []
-    runtime = SimpleNamespace(containers=lambda: found, stop_container=lambda *arguments: stopped.append(arguments))
+    runtime = SimpleNamespace(
+        containers=lambda: found, sandboxes=lambda: pods, stop_container=lambda *arguments: stopped.append(arguments)
+    )
     monkeypatch.setattr(cri, "local", lambda: runtime)
     containers.stop(ETCD, 10)
     assert stopped == [("old", 10)]

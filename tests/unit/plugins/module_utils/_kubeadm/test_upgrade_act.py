@@ -89,6 +89,9 @@ class Runtime:
     def __init__(self, running: dict[str, str], busy: bool = False) -> None:
         self.running, self.busy = running, busy
 
+    def sandboxes(self) -> list[cri.Sandbox]:
+        return []
+
     def containers(self) -> list[cri.Container]:
         if self.busy:
             raise KubeopsError("the runtime timed out")
