@@ -118,6 +118,7 @@ def test_killed_after_every_step(machine: Machine, restarts: list[str]) -> None:
 def test_the_kubelet_begins_anew_where_its_api_server_is_gone(
     machine: Machine, restarts: list[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    monkeypatch.setattr(act.component.cri.Client, "sandboxes", lambda _client: [])
     """Otherwise it would wait for that, and start no other etcd."""
     machine.write("kubelet.conf", KUBECONFIG.format(f"{OLD}:6443"))
     monkeypatch.setattr(probe.local_health, "healthy", lambda _name: False)
