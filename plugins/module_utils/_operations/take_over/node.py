@@ -22,7 +22,7 @@ from ..._host.systemd.probe import read_units
 from ..._kubeadm import component, installation
 from ..._kubeadm.adoption_probe import RENEWAL_TIMER
 from ..reset.ownership import CNI_CONFIGURATION, LOCAL_KUBELET_UNIT
-from . import model, plan
+from . import kubelet, model, plan
 from .model import BIN_DIR, Part, Request
 
 KUBELET_CONFIG = f"{paths.KUBERNETES}/kubelet-config.yaml"
@@ -37,10 +37,10 @@ CLIENTS_SECONDS = 120.0
 def observe(runner: Runner) -> dict[str, Any]:
     """Kubespray's settings on this node. A part that has been taken over is None."""
     theirs, text = model.was_kubesprays(), files.read_text(KUBELET_CONFIG) or ""
-    kubelet = {"config": text, "bound": plan.is_bound(_flags(), simple_yaml.scalar(text, "address"))}
+    settings = {"config": text, "bound": kubelet.is_bound(_flags(), simple_yaml.scalar(text, "address"))}
     return {
         "kubespray": theirs,
-        "kubelet": kubelet if text and Path(paths.KUBESPRAY_KUBELET_FLAGS).exists() else None,
+        "kubelet": settings if text and Path(paths.KUBESPRAY_KUBELET_FLAGS).exists() else None,
         "runtime": _runtime() if theirs and not ownership.managed("containerd") else None,
         "patches": any(Path(PATCHES).glob("*.yaml")),
         "timer": _has_timer(runner),
@@ -107,10 +107,10 @@ def _plan_kubelet(request: Request) -> Plan:
     config, flags = files.read_text(KUBELET_CONFIG), _flags()
     if config is None:
         return Plan(retired)
-    refusals = list(plan.kubelet_refusals(files.read_text(LOCAL_KUBELET_UNIT) or "", flags))
+    refusals = list(kubelet.kubelet_refusals(files.read_text(LOCAL_KUBELET_UNIT) or "", flags))
     if not Path(BIN_DIR, "kubelet").exists():
         refusals.append(Refused("take_over.variant", f"the kubelet is not in {BIN_DIR}", "", "move it there"))
-    text = plan.flags_file(flags, _flags(paths.KUBELET_FLAGS), simple_yaml.scalar(config, "address"))
+    text = kubelet.flags_file(flags, _flags(paths.KUBELET_FLAGS), simple_yaml.scalar(config, "address"))
     texts = {paths.KUBELET_CONFIG: config, paths.KUBELET_FLAGS: text, **request.unit_files, LOCAL_KUBELET_UNIT: None}
     step = Step("restart", "kubelet", "it gets kubeadm's unit and files, with its current settings", texts)
     diff = named_diff(paths.KUBELET_FLAGS, files.read_text(paths.KUBELET_FLAGS) or "", text)

@@ -7,50 +7,9 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._host.runtime import toml
-from ansible_collections.kubeops.cluster.plugins.module_utils._host.systemd import environment
-from ansible_collections.kubeops.cluster.plugins.module_utils._operations.node_address.plan import with_node_ip
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.take_over import plan
 
 from tests import kubespray_cluster as theirs
-
-ENVIRONMENT = """\
-KUBELET_ADDRESS="--node-ip=192.0.2.1,2001:db8::1"
-KUBELET_ARGS="--config=/etc/kubernetes/kubelet-config.yaml \\
---kubeconfig=/etc/kubernetes/kubelet.conf \\
- --root-dir /data/kubelet"
-KUBELET_CLOUDPROVIDER=""
-PATH=/usr/local/bin:/usr/bin
-"""
-KUBEADMS = ["--container-runtime-endpoint=unix:///a", "--pod-infra-container-image=pause", "--node-ip=192.0.2.9"]
-UNIT = "[Unit]\nWants=containerd.service\n[Service]\nExecStart=/usr/local/bin/kubelet \\\n\t$A\nRestart=always\n"
-
-
-@pytest.mark.parametrize(("address", "bound"), [("192.0.2.1", " --address=192.0.2.1"), ("::", ""), ("", "")])
-def test_the_flags_file_has_kubesprays_flags_and_stays_the_same(address: str, bound: str) -> None:
-    flags = environment.flags_in(ENVIRONMENT)
-    text = plan.flags_file(flags, KUBEADMS, address)
-    own = "--node-ip=192.0.2.1,2001:db8::1 --root-dir=/data/kubelet"
-    assert text == f'KUBELET_KUBEADM_ARGS="{KUBEADMS[0]} {own}{bound}"\n'
-    assert plan.flags_file(flags, environment.flags_in(text), address) == text
-
-
-@pytest.mark.parametrize(("old", "new"), [("192.0.2.1", "192.0.2.7"), ("192.0.2.11", "192.0.2.11")])
-def test_a_kubelet_that_listens_on_its_nodes_address_follows_a_new_one(old: str, new: str) -> None:
-    flags = f'KUBELET_KUBEADM_ARGS="--node-ip=192.0.2.1 --address={old}"'
-    assert with_node_ip(flags, ["192.0.2.7"]) == f'KUBELET_KUBEADM_ARGS="--node-ip=192.0.2.7 --address={new}"\n'
-
-
-@pytest.mark.parametrize(
-    ("more", "flags", "rules"),
-    [
-        ("", ["--v=2"], []),
-        ("IPAddressDeny=any\n", [], ["take_over.kubelet_unit"]),
-        ("Wants=rpc-statd.service\n", [], ["take_over.kubelet_unit"]),
-        ("", ["--node-labels='a=b'"], ["take_over.kubelet_flags"]),
-    ],
-)
-def test_kubelet_refusals(more: str, flags: list[str], rules: list[str]) -> None:
-    assert [one.rule for one in plan.kubelet_refusals(UNIT + more, flags)] == rules
 
 
 @pytest.mark.parametrize(
