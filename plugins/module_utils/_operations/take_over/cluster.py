@@ -1,14 +1,13 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The parts in the cluster: workloads that use nginx-proxy, and CoreDNS. Also observes Calico and the DNS cache."""
+"""The parts in the cluster: workloads that use nginx-proxy, and CoreDNS. Also observes Calico."""
 
 from __future__ import annotations
 
 import json
 from collections.abc import Iterator
 from typing import Any
-from urllib.parse import quote
 
 from ..._core import clock, files
 from ..._core.errors import KubeopsError
@@ -21,14 +20,12 @@ from ..._kubeadm.live_settings_probe import FIELD_MANAGER
 from ..._network.cni import calico, calico_kubespray, calico_probe, calico_settings
 from ..._network.dns import cache, coredns
 from ..endpoint.cluster import ANNOTATION
-from . import model, plan
+from . import dns_cache, model, plan
 from .model import Part, Request
 
 NAMESPACE = "kube-system"
 SERVICES_ENDPOINT = object_path("configmaps", plan.SERVICES_ENDPOINT, NAMESPACE)
 DNS_SERVICE = "kube-dns"
-# The kubelet gives one of these to pods with dnsPolicy Default.
-RESOLV_CONFS = ("/etc/resolv.conf", "/run/systemd/resolve/resolv.conf")
 JSON_PATCH = "application/json-patch+json"
 ROLLOUT_SECONDS, SECONDS_FOR_EACH_POD = 300.0, 30.0
 
@@ -47,7 +44,7 @@ def observe(runner: Runner, service_subnet: str) -> dict[str, Any]:
             "etcd_tag": output.image_tag(images, "etcd"),
             "calico_uses_etcd": bool(network and "etcd_endpoints" in network.config),
             "calico": _calico(network) if network and calico_kubespray.is_pending(network, FIELD_MANAGER) else None,
-            "dns_cache": _dns_cache(api, service_subnet),
+            "dns_cache": dns_cache.observe(api, service_subnet),
         }
         if not dns or not plan.is_kubesprays(dns):
             return {**found, "coredns": None}
@@ -63,34 +60,10 @@ def _calico(network: calico_settings.Live) -> dict[str, Any]:
     }
 
 
-def _dns_cache(api: ApiClient, service_subnet: str) -> dict[str, str] | None:
-    """None without Kubespray's cache."""
-    theirs = api.get(object_path("configmaps", plan.DNS_CACHE, NAMESPACE))
-    if not theirs or not api.get(object_path("daemonsets", plan.DNS_CACHE, NAMESPACE, workload.APPS)):
-        return None
-    address, text = cache.nameservers(service_subnet)[0], theirs["data"].get("Corefile", "")
-    found = {"loop": plan.looping_address(text, "\n".join(files.read_text(path) or "" for path in RESOLV_CONFS))}
-    if taken := sorted(_services(api, f"spec.clusterIP={address}") - {f"{NAMESPACE}/{cache.NAME}"}):
-        return {**found, "stays": f"the Service {taken[0]} has the new cache's address, {address}"}
-    policies = [
-        policy
-        for group, kinds in plan.POLICIES.items()
-        for kind in kinds
-        for policy in calico_probe.custom(api, kind, group)
-    ]
-    cluster_dns = (api.get(coredns.CONFIG) or {}).get("data", {}).get("Corefile", "")
-    return {**found, "stays": plan.why_cache_stays(text, cluster_dns, policies)}
-
-
 def _conflicts(api: ApiClient, service_subnet: str) -> list[str]:
     """The Services that have the name or the address of kubeadm's, but not both."""
-    named = _services(api, f"metadata.namespace={NAMESPACE},metadata.name={DNS_SERVICE}")
-    return sorted(named ^ _services(api, f"spec.clusterIP={cache.nameservers(service_subnet)[-1]}"))
-
-
-def _services(api: ApiClient, selector: str) -> set[str]:
-    found = api.items(f"{object_path('services', '')}?fieldSelector={quote(selector)}")
-    return {f"{policy['metadata']['namespace']}/{policy['metadata']['name']}" for policy in found}
+    named = dns_cache.services(api, f"metadata.namespace={NAMESPACE},metadata.name={DNS_SERVICE}")
+    return sorted(named ^ dns_cache.services(api, f"spec.clusterIP={cache.nameservers(service_subnet)[-1]}"))
 
 
 def _workloads(api: ApiClient) -> Iterator[tuple[str, dict[str, Any]]]:

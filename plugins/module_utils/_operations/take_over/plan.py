@@ -14,12 +14,9 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any
 
-from ..._core.errors import Refusal
-from ..._core.finding import some
 from ..._core.plan import Refused
 from ..._etcd import access
 from ..._kube import api_object
-from ..._network.dns import corefile
 from ..._version.version import numbers
 
 Object = Mapping[str, Any]
@@ -35,18 +32,6 @@ _COREDNS_POD = {
 }
 _COREDNS_RESOURCES = {"limits": {"memory": "300Mi"}, "requests": {"cpu": "100m", "memory": "70Mi"}}
 _APPLIED_BY = "kubectl-client-side-apply"
-
-DNS_CACHE = "nodelocaldns"
-_CACHE_PLUGINS = ("errors", "cache", "reload", "loop", "bind", "forward", "prometheus", "health")
-# Kubespray's cache does not ask CoreDNS for external names, so these have had no effect on them.
-_ANSWERING_PLUGINS = ("rewrite", "template", "k8s_external", "hosts")
-POLICIES = {
-    "networking.k8s.io/v1": ("networkpolicies",),
-    "policy.networking.k8s.io/v1alpha1": ("adminnetworkpolicies", "baselineadminnetworkpolicies"),
-    "policy.networking.k8s.io/v1alpha2": ("clusternetworkpolicies",),
-    "crd.projectcalico.org/v1": ("networkpolicies", "globalnetworkpolicies"),
-    "cilium.io/v2": ("ciliumnetworkpolicies", "ciliumclusterwidenetworkpolicies"),
-}
 
 
 def etcd_refusals(flags: Mapping[str, str], address: str) -> Iterator[Refused]:
@@ -134,65 +119,6 @@ def why_coredns_stays(deployment: Object, default_tag: str, conflicts: Collectio
     if not () < numbers(tag) <= numbers(default_tag):
         return f"it runs {tag}, and kubeadm would install {default_tag}"
     return f"kubeadm's Service kube-dns would conflict with {', '.join(conflicts)}" if conflicts else ""
-
-
-def why_cache_stays(cache: str, cluster_dns: str, policies: Iterable[Object]) -> str:
-    """Why pods must keep Kubespray's DNS cache; empty if the collection's would give them the same answers.
-
-    cache, cluster_dns: the two Corefiles. The collection's cache is a pod with its own address, and asks only CoreDNS.
-    """
-    try:
-        cached, served = (
-            [server for server in corefile.parse(text).block if server.words] for text in (cache, cluster_dns)
-        )
-    except Refusal as error:
-        return f"a Corefile cannot be read: {error.seen}"
-    # The zones of the cluster, and the two reverse zones, go to CoreDNS.
-    if _plugins(cached) - {*_CACHE_PLUGINS} or len({_targets(server) for server in cached if not _is_root(server)}) > 1:
-        return "it has its own zones, hosts or plugins"
-    if _plugins(served) & {*_ANSWERING_PLUGINS} or not all(map(_is_root, served)):
-        return "CoreDNS has its own zones, hosts or rewrite rules"
-    if [*map(_targets, filter(_is_root, cached))] != [*map(_targets, served)]:
-        return "it has other upstream servers than CoreDNS"
-    blocking = sorted(policy["metadata"]["name"] for policy in policies if _may_block_dns(policy))
-    return f"the network policies {some(blocking)} may block another DNS server" if blocking else ""
-
-
-def looping_address(cache: str, resolv_conf: str) -> str:
-    """The cache's own address, if a new pod of it would forward to that and exit (plugin/loop in CoreDNS).
-
-    Kubespray adds the address to the node's resolv.conf after it has started the first pods, which keep their copy.
-    """
-    try:
-        roots = [
-            server
-            for server in corefile.parse(cache).block
-            if _is_root(server) and "/etc/resolv.conf" in _targets(server)
-        ]
-    except Refusal:
-        return ""  # why_cache_stays reports it
-    bound = [address for server in roots if (bind := server.find("bind")) for address in bind.words[1:]]
-    nameservers = [line.split()[:2] for line in resolv_conf.splitlines()]
-    return next((address for address in bound if ["nameserver", address] in nameservers), "")
-
-
-def _plugins(servers: Iterable[corefile.Entry]) -> set[str]:
-    return {entry.words[0] for server in servers for entry in server.block if entry.words}
-
-
-def _is_root(server: corefile.Entry) -> bool:
-    return server.words in (["."], [".:53"])
-
-
-def _targets(server: corefile.Entry) -> tuple[str, ...]:
-    found = server.find("forward")
-    return tuple(found.words) if found else ()
-
-
-def _may_block_dns(policy: Object) -> bool:
-    """It restricts the egress of clients, or may select the pods of the cache."""
-    rules = json.dumps([policy.get("spec"), policy.get("specs")]).lower()
-    return '"egress' in rules or policy["metadata"].get("namespace", "kube-system") == "kube-system"
 
 
 def as_kubeadms(managed_fields: Iterable[Object]) -> list[Object]:

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
-from ansible_collections.kubeops.cluster.plugins.module_utils._operations.take_over.plan import (
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.take_over.dns_cache import (
     looping_address,
     why_cache_stays,
 )
