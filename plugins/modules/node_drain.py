@@ -223,7 +223,7 @@ from ..module_utils._core.finding import some
 from ..module_utils._core.module_call import run_module
 from ..module_utils._core.plan import Plan, Step
 from ..module_utils._kube import api, conditions
-from ..module_utils._kube.drain import act, extended, extended_guard, plan, predict, storage
+from ..module_utils._kube.drain import act, extended, extended_guard, plan, predict, read, storage
 
 BLOCKERS_SHOWN = 10
 CONDITION: dict[str, Any] = {
@@ -282,7 +282,7 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
             return Plan(_record(module, client, names)).as_result()
         if module.params["state"] == "drained":
             # Removals need every volume. Otherwise the whole cluster is read only if there is a doubt.
-            if module.params["removing"] or not act.surely_drainable(client, names, _accepted(module.params)):
+            if module.params["removing"] or not read.surely_drainable(client, names, _accepted(module.params)):
                 _require_drainable(client, module.params, batches, transient=False)
             return _drained(module, client, names)
         warnings = _require_drainable(client, module.params, batches, transient=False)
@@ -308,7 +308,7 @@ def _require_drainable(
     protected = () if params["abandon_local_volumes"] else params["removing"]
 
     def predicted() -> tuple[predict.Seen, list[predict.Blocker]]:
-        seen = act.observe(client)
+        seen = read.observe(client)
         return seen, [*predict.blockers(seen, batches, accepted), *predict.stranded(seen, protected)]
 
     def decided(result: tuple[predict.Seen, list[predict.Blocker]]) -> bool:
@@ -348,7 +348,7 @@ def _await_conditions(module: AnsibleModule, client: api.ApiClient, names: list[
         _conditions(params["wait_for"]),
         seconds,
         fresh=fresh and not module.check_mode,
-        unless=lambda: act.in_progress(client, names, params["beside"]),
+        unless=lambda: read.in_progress(client, names, params["beside"]),
     )
     if unmet and not module.check_mode:
         what = "storage is not healthy" if params["wait_for"] is None else "the conditions of wait_for are not met"
@@ -396,7 +396,7 @@ def _record(module: AnsibleModule, client: api.ApiClient, names: list[str]) -> t
 
 def _drained(module: AnsibleModule, client: api.ApiClient, names: list[str]) -> dict[str, Any]:
     params = module.params
-    pods = {node: act.to_evict(client, node) for node in (act.node(client, name) for name in names)}
+    pods = {node: read.to_evict(client, node) for node in (read.node(client, name) for name in names)}
     plans = {node.name: plan.drain(node, leaving) for node, leaving in pods.items()}
     warnings = _await_conditions(module, client, names, fresh=True)
     recorded = _record(module, client, names)
@@ -415,7 +415,7 @@ def _drained(module: AnsibleModule, client: api.ApiClient, names: list[str]) -> 
 
 
 def _cordoned(module: AnsibleModule, client: api.ApiClient, names: list[str]) -> dict[str, Any]:
-    plans = {name: plan.drain(act.node(client, name), ()) for name in names}
+    plans = {name: plan.drain(read.node(client, name), ()) for name in names}
     if not module.check_mode:
         for name in [name for name, planned in plans.items() if planned.changed]:
             act.cordon(client, name, module.params["reason"])
@@ -429,7 +429,7 @@ def _schedulable(module: AnsibleModule, client: api.ApiClient, names: list[str])
     broken = {name: node for name, node in recorded.items() if extended.lost(node)}
     if recorded and not module.check_mode:
         broken = extended_guard.wait(client, recorded, params["wait_timeout"])
-    nodes = [act.node(client, name) for name in names if name not in broken]
+    nodes = [read.node(client, name) for name in names if name not in broken]
     plans = {node.name: plan.uncordon(node, params["reason"]) for node in nodes}
     ended = [node.name for node in nodes if node.name in recorded and node.cordoned_by in ("", params["reason"])]
     if not module.check_mode:

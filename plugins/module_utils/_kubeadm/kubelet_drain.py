@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from .._core import files, paths
 from .._core.errors import Refusal
 from .._core.plan import Step
-from .._kube.drain import act, model
+from .._kube.drain import model, read
 from .._kube.kubelet_api import as_kubelet
 from . import kubelet_managers, kubelet_settings, probe
 
@@ -39,7 +39,7 @@ def is_drained(node: model.Node) -> bool:
     if not node.unschedulable:
         return False
     with as_kubelet() as api:
-        return not act.remaining(api, node)
+        return not read.remaining(api, node)
 
 
 def refusal(reason: str) -> Refusal:

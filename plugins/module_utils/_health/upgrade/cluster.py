@@ -20,7 +20,7 @@ from ..._kube.api import ApiClient, config_map_data, object_path
 from ..._kube.drain import capacity
 from ..._kube.drain import facts as drain_facts
 from ..._kube.drain import model as drain_model
-from ..._kube.drain.act import BUDGETS, needed_in_cluster
+from ..._kube.drain.read import BUDGETS, needed_in_cluster
 from ..._kube.fields import below
 from ..._kube.static_pod import image_tag
 from ..._kubeadm import by_hand, cluster_configuration, lock_record, output, own_etcd, stored_configuration

@@ -19,7 +19,7 @@ from ..._core.errors import KubeopsError
 from ..._core.finding import some
 from ..._core.plan import Step
 from ..._kube.api import ApiClient, object_path
-from ..._kube.drain import act, model
+from ..._kube.drain import act, model, read
 from ..._kube.workload import APPS, on_delete
 from . import publish
 from .publish import Item, Owner
@@ -121,7 +121,7 @@ class Restart:
         if not replicated:
             raise _protected(due, "; ".join(dict.fromkeys(reasons.values())))
         member = replicated[0]
-        ours = not act.node(self.client, member.pod.node).unschedulable
+        ours = not read.node(self.client, member.pod.node).unschedulable
         if ours:
             act.cordon(self.client, member.pod.node, REASON)
         try:

@@ -25,7 +25,7 @@ from ....module_utils._health.upgrade.cluster import deprecated
 from ....module_utils._kube.api import ApiClient, decoded
 from ....module_utils._kube.drain import model as drain
 from ....module_utils._kube.drain import predict
-from ....module_utils._kube.drain.act import BUDGETS
+from ....module_utils._kube.drain.read import BUDGETS
 from ....module_utils._kube.static_pod import image_tag
 from ....module_utils._kubeadm.cluster_probe import STATIC_PODS, component_summary, node_summary
 from ....module_utils._version.model import KUBE_PROXY

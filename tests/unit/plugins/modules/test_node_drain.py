@@ -32,7 +32,7 @@ def seen(allowed: int, desired: int, expected: int = 2) -> predict.Seen:
     ],
 )
 def test_what_refuses(monkeypatch: pytest.MonkeyPatch, state: str, found: predict.Seen, refused: bool) -> None:
-    monkeypatch.setattr(node_drain.act, "observe", lambda _client: found)
+    monkeypatch.setattr(node_drain.read, "observe", lambda _client: found)
     client: Any = None
     options = {"state": state, "delete_empty_dir": False, "evict_unmanaged": False, "settle_timeout": -1}
     options |= {"removing": [], "abandon_local_volumes": False}

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.mappings import merge
-from ansible_collections.kubeops.cluster.plugins.module_utils._kube.drain import act, model, predict
+from ansible_collections.kubeops.cluster.plugins.module_utils._kube.drain import act, model, predict, read
 
 START_SECONDS, END_SECONDS = 5.0, 2.0
 W1 = model.Node("w1")
@@ -201,7 +201,7 @@ class WithVolumes(Simulated):
 def test_a_stateful_set_is_judged_before_the_cordon(other, volume_node, drainable):
     seen = WithVolumes(("w1",), "w2", ("w1", "w2", "dead"), volume_node=volume_node)
     seen.pods["web-1"] = other
-    assert act.surely_drainable(seen, ["w1"], predict.Accepted()) is drainable
+    assert read.surely_drainable(seen, ["w1"], predict.Accepted()) is drainable
 
 
 def test_an_eviction_that_is_refused_is_asked_for_again(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -342,10 +342,10 @@ def test_a_second_drain_evicts_nothing_and_the_node_counts_as_drained(monkeypatc
         "managedFields": [{"time": "2027-01-04T10:00:01Z", "fieldsV1": written}],
     }
     cordoned = model.node(merge(node("w1"), {"metadata": metadata, "spec": {"unschedulable": True}}))
-    assert [pod.name for pod in act.remaining(seen, cordoned)] == ["web-0"]
+    assert [pod.name for pod in read.remaining(seen, cordoned)] == ["web-0"]
     assert act.evict_all(seen, cordoned, act.Limits()) == act.Drained(["shop/web-0"], ["shop/web-11"])
     assert act.evict_all(seen, cordoned, act.Limits()) == act.Drained([], ["shop/web-11"])
-    assert act.remaining(seen, cordoned) == []
+    assert read.remaining(seen, cordoned) == []
 
 
 @pytest.mark.parametrize(("removed", "outcome"), [((), "like a DaemonSet pod"), (("w1",), "after the Node is deleted")])
