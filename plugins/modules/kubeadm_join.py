@@ -77,6 +77,10 @@ options:
         type: list
         elements: str
         default: []
+      ca_certificate:
+        description: The CA certificate. With it, the node needs no anonymous access to the ConfigMap C(cluster-info).
+        type: str
+        default: ''
       certificate_key:
         description: The key of the uploaded control plane certificates.
         type: str
@@ -166,6 +170,7 @@ from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
 from ..module_utils._kubeadm import (
     act,
+    anonymous_access,
     argspec,
     certificates_dir,
     command,
@@ -187,6 +192,7 @@ CREDENTIALS = {
     "endpoint": {"type": "str", "default": ""},
     "token": _SECRET,
     "ca_cert_hashes": {"type": "list", "elements": "str", "default": []},
+    "ca_certificate": {"type": "str", "default": ""},
     "certificate_key": _SECRET,
     "encryption_config": _SECRET,
     "files": {"type": "dict", "default": {}, "no_log": True},
@@ -263,12 +269,13 @@ def _act(
         encryption.install(paths.ENCRYPTION, given["files"][paths.ENCRYPTION])
     component_files.install(given.get("files") or {})
     credentials = config.Credentials(**{key: given[key] for key in config.CREDENTIALS if key in given})
-    document = config.join_document(node, credentials, params["role"] == "control_plane", params["extra"])
-    if plan.keeps_etcd(observed, planned, known):
-        document = act.without_etcd(runner, document)
     # Without it, the kubelet logs an error every second. Packages create it, but kubeadm does not on a worker.
     Path(paths.MANIFESTS).mkdir(mode=0o700, parents=True, exist_ok=True)
-    phases += act.join(runner, document, params["role"])
+    with anonymous_access.discovery(credentials, given.get("ca_certificate") or "") as complete:
+        document = config.join_document(node, complete, params["role"] == "control_plane", params["extra"])
+        if plan.keeps_etcd(observed, planned, known):
+            document = act.without_etcd(runner, document)
+        phases += act.join(runner, document, params["role"])
     joined = act.verify(runner, params["role"])
     act.remove_startup_flag()
     return {"phases": command.describe(phases), "kubernetes": joined}

@@ -100,6 +100,10 @@ ca_cert_hashes:
   returned: when granted
   type: list
   elements: str
+ca_certificate:
+  description: The CA certificate if anonymous clients cannot read the ConfigMap C(cluster-info), and otherwise empty.
+  returned: when granted
+  type: str
 files:
   description:
     - Contents of additional files that this control plane's components read, by path, such as audit policies.
@@ -141,7 +145,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._core import clock, files, session_proxy
+from ..module_utils._core import clock, files, paths, session_proxy
 from ..module_utils._core.module_call import run_module
 from ..module_utils._core.plan import refuse
 from ..module_utils._core.runner import Runner
@@ -189,6 +193,7 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
 
 def _grant(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
     from ..module_utils._kubeadm import (
+        anonymous_access,
         cluster_configuration,
         component_files,
         credentials,
@@ -219,6 +224,7 @@ def _grant(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
     asked = {"known": known, "server_version": version}
     if module.check_mode:
         return {"changed": False, **asked}
+    authority = files.read_text(paths.CA_CERT) if anonymous_access.is_denied(client) else ""
     owner = credentials.upload_certificates(Runner(module), client, params["certificate_key"]) if control_plane else ""
     credentials.grant_token(client, params["token"], credentials.expiry(clock.now(), params["minutes"]))
     credentials.await_signature(client, params["token"])
@@ -228,6 +234,7 @@ def _grant(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
         "certificates_owner": owner,
         "endpoint": stored_configuration.endpoint(client),
         "ca_cert_hashes": credentials.hashes(),
+        "ca_certificate": authority,
         "encryption_config": files.read_text(params["encryption_file"]) if params["encryption_file"] else None,
         "files": component_files.read(component_files.components()) if control_plane else {},
         "proxy_variables": sorted(session_proxy.inherited()) if control_plane else [],

@@ -108,6 +108,7 @@ from ..module_utils._core.runner import Runner
 from ..module_utils._host import static_pods
 from ..module_utils._kube import api
 from ..module_utils._kubeadm import (
+    anonymous_access,
     command,
     journal,
     kubelet_server,
@@ -160,11 +161,14 @@ def _act(
             upgrade_act.drop_flags(step.data["flags"])
         elif step.action == upgrade.SERVER:
             kubelet_server.settle(runner)
+        elif step.action == upgrade.REVOKE:
+            anonymous_access.finish_removal()
         else:
             own_etcd.prepare_for(seen.etcd)
             upgrade_rollback.correct_socket_annotation(name)
             leader = upgrade_act.prepare()
-            with _kubelet_elsewhere(runner, seen):
+            private = anonymous_access.staying_removed() if step.action == upgrade.APPLY else nullcontext()
+            with private, _kubelet_elsewhere(runner, seen):
                 phases = _upgrade(runner, settings, step, name, last=upgrade.is_last(step.target, seen))
             done = {"phases": phases, "etcd_leader": leader}
     return done

@@ -60,7 +60,13 @@ def config_file(text: str, version: str = "") -> Iterator[str]:
 
     It is converted for an old kubeadm. version: that of kubeadm, if the text has no kubernetesVersion.
     """
-    text = v1beta3.for_kubeadm(text, version)
+    with private_file(v1beta3.for_kubeadm(text, version)) as path:
+        yield path
+
+
+@contextmanager
+def private_file(text: str) -> Iterator[str]:
+    """Yield the path of a file on tmpfs that only root can read, and remove it."""
     Path(paths.RUN).mkdir(mode=0o700, parents=True, exist_ok=True)
     with tempfile.NamedTemporaryFile("w", dir=paths.RUN, suffix=".yaml", encoding="utf-8") as handle:
         handle.write(text)

@@ -132,12 +132,14 @@ class Credentials:
         ca_cert_hashes: ``sha256:<hex>`` of the CA public keys.
         endpoint: host:port of the API.
         certificate_key: key of the uploaded control plane certificates, empty for a worker.
+        discovery_file: path of a kubeconfig that replaces the discovery through cluster-info.
     """
 
     endpoint: str
     token: str = field(repr=False)
     ca_cert_hashes: Sequence[str] = ()
     certificate_key: str = field(default="", repr=False)
+    discovery_file: str = ""
 
 
 def init_documents(cluster: Cluster, node: Node) -> list[Document]:
@@ -157,13 +159,7 @@ def join_document(
     document: Document = {
         **_head("JoinConfiguration"),
         "nodeRegistration": _registration(node),
-        "discovery": {
-            "bootstrapToken": {
-                "apiServerEndpoint": credentials.endpoint,
-                "token": credentials.token,
-                "caCertHashes": list(credentials.ca_cert_hashes),
-            }
-        },
+        "discovery": _discovery(credentials),
     }
     if control_plane:
         document["controlPlane"] = {
@@ -176,6 +172,18 @@ def join_document(
         if timeouts.get(STARTUP_TIMEOUT):
             document["timeouts"] = {STARTUP_TIMEOUT: timeouts[STARTUP_TIMEOUT]}
     return _overlaid(_with_patches(document, node), extra)
+
+
+def _discovery(credentials: Credentials) -> Document:
+    if credentials.discovery_file:
+        return {"file": {"kubeConfigPath": credentials.discovery_file}, "tlsBootstrapToken": credentials.token}
+    return {
+        "bootstrapToken": {
+            "apiServerEndpoint": credentials.endpoint,
+            "token": credentials.token,
+            "caCertHashes": list(credentials.ca_cert_hashes),
+        }
+    }
 
 
 def kubelet_documents(

@@ -24,7 +24,7 @@ from .._version.model import component_version
 from .._version.version import KubeVersion
 from . import config
 
-APPLY, NODE, FLAGS, SERVER = "apply", "node", "flags", "kubelet_server"
+APPLY, NODE, FLAGS, SERVER, REVOKE = "apply", "node", "flags", "kubelet_server", "revoke"
 # Static pods whose image has the version of Kubernetes; etcd has one of its own.
 
 
@@ -46,6 +46,7 @@ class Observed:
         kubelet_config_differs: kubeadm would write another kubelet configuration on this node.
         unknown_flags: in kubeadm's file of flags for the kubelet, but unknown to the kubelet of the target.
         kubelet_server: which API server a run that was killed left the kubelet with, in place of its own node's.
+        anonymous_access: an interrupted run may have left a RoleBinding that the cluster did not have before.
 
     A static pod in a trial counts as its previous version, here and on the other control planes.
     """
@@ -62,6 +63,7 @@ class Observed:
     kubelet_config_differs: bool = False
     unknown_flags: Sequence[str] = ()
     kubelet_server: str = ""
+    anonymous_access: bool = False
 
 
 @dataclass(frozen=True)
@@ -82,7 +84,7 @@ def plan(target: str, seen: Observed) -> Plan:
     SERVER comes last: it points the kubelet back at its own API server after an interrupted run.
     """
     refusals = tuple(_refusals(target, seen))
-    steps = (*_kubeadm(target, seen), *_flags(target, seen), *_kubelet_server(seen))
+    steps = (*_anonymous_access(seen), *_kubeadm(target, seen), *_flags(target, seen), *_kubelet_server(seen))
     if refusals or not steps:
         return Plan(refusals=refusals)
     versions = {**seen.components, "kubeadm-config": seen.stored, "kube-proxy": seen.kube_proxy}
@@ -153,6 +155,12 @@ def _flags(target: str, seen: Observed) -> Iterator[Step]:
         named = ", ".join(f"--{flag}" for flag in seen.unknown_flags)
         reason = f"kubelet {target} does not start with {named}"
         yield Step(FLAGS, paths.KUBELET_FLAGS, reason, {"flags": seen.unknown_flags})
+
+
+def _anonymous_access(seen: Observed) -> Iterator[Step]:
+    if seen.anonymous_access:
+        reason = "the cluster had none before an interrupted upgrade"
+        yield Step(REVOKE, "anonymous access to cluster-info", reason)
 
 
 def _kubelet_server(seen: Observed) -> Iterator[Step]:

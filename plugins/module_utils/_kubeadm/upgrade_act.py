@@ -26,6 +26,7 @@ from .._version import kubeadm
 from .._version.version import KubeVersion
 from . import (
     addons,
+    anonymous_access,
     cluster_configuration,
     cluster_probe,
     command,
@@ -84,6 +85,7 @@ def observe(runner: Runner, target: str, settings: upgrade.Settings, node_name: 
         return upgrade.Observed(
             **seen,
             kubelet_server=kubelet_server.left(),
+            anonymous_access=anonymous_access.is_removal_due(),
             stored=cluster_configuration.version(configuration),
             kube_proxy=_addon(api, "daemonsets", "kube-proxy"),
             coredns=_addon(api, "deployments", "coredns"),

@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 from ..._core import mappings, paths
 from ..._core.runner import Runner
 from ..._kube.api import ApiClient
-from ..._kubeadm import cluster_configuration, config
+from ..._kubeadm import anonymous_access, cluster_configuration, config
 from ..state import ClusterState
 from . import addon_probe, config_maps, from_kubeadm, rbac, workloads
 from .model import CLUSTER_INFO, KUBEADM_CONFIG, KUBELET_CONFIG, Fault, Key
@@ -19,7 +19,7 @@ from .model import CLUSTER_INFO, KUBEADM_CONFIG, KUBELET_CONFIG, Fault, Key
 CLUSTER = "ClusterConfiguration"
 COMPONENTS = ("KubeletConfiguration", "KubeProxyConfiguration")
 API_SERVICE = Key("Service", "kubernetes", "default")
-PUBLIC_ACCESS = Key("RoleBinding", "kubeadm:bootstrap-signer-clusterinfo", "kube-public")
+PUBLIC_ACCESS = Key("RoleBinding", anonymous_access.BINDING, "kube-public")
 
 
 def faults(runner: Runner, client: ApiClient, documents: Sequence[config.Document] = ()) -> list[Fault]:
