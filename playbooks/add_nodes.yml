@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Joins the inventory hosts that are not yet in the cluster. Other nodes get at most new routes, and may be down.
+# Joins the inventory hosts that are not yet in the cluster. Other nodes are only told about them, and may be down.
 #
 #   ansible-playbook -i inventory/ha kubeops.cluster.add_nodes
 #   ansible-playbook -i inventory/ha kubeops.cluster.add_nodes -e node=w6,w7

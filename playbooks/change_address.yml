@@ -42,6 +42,18 @@
         results: {node_address: __node_address}
       run_once: true
 
+- name: Kubelets - admit the new addresses
+  hosts: control_plane:workers
+  gather_facts: false
+  ignore_unreachable: true
+  tasks:
+    - name: Observe the node
+      kubeops.cluster.node_facts:
+      when: not ansible_facts | kubeops.cluster.observed_node
+
+    - name: Add the new addresses to the kubelet's IP address filter
+      kubeops.cluster.node_step: {function: "create/kubespray_units.py:admit_both"}
+
 - name: Nodes - use the new address
   hosts: "{{ node | default('') | kubeops.cluster.host_names }}"
   gather_facts: false
@@ -77,6 +89,9 @@
     - name: Bridge and routes
       ansible.builtin.include_role: {name: kubeops.cluster.cni, tasks_from: bridge}
       when: kubeops_cni | default('') == 'bridge'
+
+    - name: Remove the old addresses from the kubelet's IP address filter
+      kubeops.cluster.node_step: {function: "create/kubespray_units.py:admit"}
 
 - name: Kubelets - approve serving certificates for the new address
   hosts: "{{ node | default('') | kubeops.cluster.host_names }}"

@@ -127,6 +127,15 @@
   roles:
     - kubeops.cluster.etcd
 
+# For add_nodes, after a take-over with kubelet_systemd_hardening. A node that is down is left to create_cluster.
+- name: Existing nodes - admit the new nodes to the kubelet
+  hosts: "{{ ['control_plane', 'workers'] | kubeops.cluster.hosts_due('with_address_filter') }}"
+  gather_facts: false
+  tasks:
+    - name: Add the new nodes to the kubelet's IP address filter
+      kubeops.cluster.node_step: {function: "create/kubespray_units.py:admit_joining"}
+      ignore_unreachable: true
+
 # For add_nodes, which changes nothing else on these hosts. A new control plane node that gets no VRRP advertisements
 # from the others would take over the virtual address.
 - name: Existing load balancers - add joining control plane nodes

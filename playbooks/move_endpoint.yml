@@ -134,6 +134,9 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
+    - name: Add the endpoint to the kubelet's IP address filter
+      kubeops.cluster.node_step: {function: "create/kubespray_units.py:admit"}
+
     - name: Connect to an API server at the new endpoint
       kubeops.cluster.api_endpoint:
         stage: reached

@@ -45,7 +45,7 @@ class ActionModule(ActionBase):
         joins_cilium = not whole and cilium.NAME in (here.live.get("networks") or ())
         if (cluster is not None or joins_cilium) and here["kubeops_cni"] == cilium.NAME:
             cluster = {**(cluster or {}), **cilium_rollout.compared(ControlPlanes(self, task_vars or {}), here)}
-        beside = add_nodes.beside(here)
+        beside = {**add_nodes.beside(here), **add_nodes.filtering(here)}
         plan = decide.decide(nodes, cluster, ROLES, add_nodes.changes(here, beside), add_nodes.drift(here))
         invalid = role_arguments.refusals(hosts_of_roles(here, plan), self._templar, task_vars or {})
         return {

@@ -25,6 +25,7 @@ from ansible.utils.display import Display
 from ..module_utils._core import clock, saved_text
 from ..module_utils._core import finding as findings_of
 from ..module_utils._core.finding import ERROR, WARNING, Finding
+from ..module_utils._operations.take_over.kubelet import filters_addresses
 from ..module_utils._version.releases import AS_OF, KNOWN
 from ..plugin_utils._ansible.inline_vault import as_strings
 from ..plugin_utils._inventory import extra_vars, playbook_inputs, secret_text
@@ -535,6 +536,7 @@ def observe(variables: Mapping[str, Any], inventory: Inventory, around: Surround
         live_service_subnets=live.get("service_subnets"),
         in_service=bool(live.get("in_service")),
         rotating_ca=bool(live.get("rotating_ca")),
+        kubelets_filter=filters_addresses(live.get("kept_unit") or ""),
         proxy_server=str(live.get("proxy_server") or ""),
         taking_over=bool(variables.get("playbook_takes_over")),
         migrating=bool(variables.get("__migrate_cluster_runs")),

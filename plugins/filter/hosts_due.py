@@ -32,6 +32,7 @@ options:
       - V(existing_load_balancers) and V(formerly_single_node) select existing hosts that must be updated when a control
         plane node joins.
       - V(without_routes) selects the existing nodes that need static routes to nodes that join.
+      - V(with_address_filter) selects the existing nodes whose kubelets must admit nodes that join.
       - V(with_local_load_balancer) is like V(if_host_changes) if every node has its own load balancer, and otherwise
         selects no host.
       - V(if_host_has_values_to_keep) selects the hosts for which M(kubeops.cluster.live_settings) found values to keep.
@@ -44,6 +45,7 @@ options:
       - existing_load_balancers
       - formerly_single_node
       - without_routes
+      - with_address_filter
       - with_local_load_balancer
       - if_host_has_values_to_keep
     required: true
@@ -58,7 +60,12 @@ from jinja2 import pass_context
 
 PLAN = "__cluster_plan"
 # The keys of the plan for the selections of existing hosts, which need not be among those that join.
-EXISTING = {"existing_load_balancers": "balancers", "formerly_single_node": "alone", "without_routes": "routes"}
+EXISTING = {
+    "existing_load_balancers": "balancers",
+    "formerly_single_node": "alone",
+    "without_routes": "routes",
+    "with_address_filter": "filters",
+}
 
 
 @pass_context

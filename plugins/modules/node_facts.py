@@ -315,6 +315,8 @@ ansible_facts:
             - The kubelet's systemd C(unit), the C(config) file that it reads, and the files of kubeadm that it does not
               read (C(unread)). C(node_ip) is a C(--node-ip) flag that does not come from kubeadm.
             - C(binaries) has the kubeadm and kubelet that modules run, and the kubelet that the unit starts.
+            - C(kept_unit) is the drop-in with the settings of Kubespray's unit. C(admitted) has the cluster's addresses
+              that were added to its C(IPAddressAllow).
           type: dict
           returned: always
           version_added: 1.1.0

@@ -35,6 +35,7 @@ class ForRoles(TypedDict, total=False):
     runtime_version: str
     runtime_repository: str
     hardening: str
+    kept_unit: str
     etcd_servers: str
     own_autodetection: bool
     proxy_server: str

@@ -138,6 +138,8 @@ class Installation(TypedDict, total=False):
     start_overridden: bool
     drop_in_removed: bool
     unread: list[str]
+    kept_unit: str
+    admitted: list[str]
     binaries: dict[str, dict[str, str]]
 
 

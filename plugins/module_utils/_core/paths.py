@@ -65,5 +65,8 @@ CNI_RESULTS = "/var/lib/cni/results"
 LOGIND = "/etc/systemd/logind.conf.d/zz-kubeops.conf"
 TMPFILES = "/etc/tmpfiles.d/kubeops.conf"
 CNI_CLEANUP = "/etc/systemd/system/kubelet.service.d/15-kubeops-cni.conf"
+# What a take-over has kept of Kubespray's unit, and the cluster's addresses for an IPAddressDeny in it.
+KUBELET_KEPT = "/etc/systemd/system/kubelet.service.d/20-kubeops-kubespray.conf"
+KUBELET_ADDRESSES = "/etc/systemd/system/kubelet.service.d/25-kubeops-addresses.conf"
 KEEPALIVED_RETRY = "/etc/systemd/system/keepalived.service.d/20-kubeops-retry.conf"
 NETWORK_MANAGER = "/etc/NetworkManager/conf.d/99-kubeops.conf"

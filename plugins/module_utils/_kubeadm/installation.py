@@ -55,6 +55,8 @@ def observe(runner: Runner) -> Installation:
         "start_overridden": unusual and _is_overridden(shown),
         "drop_in_removed": unusual and is_packaged(runner, PACKAGED_KUBEADM),
         "unread": [path for path in read if unit["unit"] and not read[path]],
+        "kept_unit": files.read_text(paths.KUBELET_KEPT) or "",
+        "admitted": re.findall(r"^IPAddressAllow=(.+)", files.read_text(paths.KUBELET_ADDRESSES) or "", re.MULTILINE),
         "binaries": {name: {"path": path, "real": str(Path(path).resolve())} for name, path in found.items() if path},
     }
 

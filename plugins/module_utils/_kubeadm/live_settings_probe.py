@@ -106,6 +106,7 @@ def probe(runner: Runner, *, manual: bool = True) -> Probed:
         "nvidia_nodes": nvidia_plugin.offering(items),
         "windows_unrestricted": windows_manifest.unrestricted(daemon_sets),
         "hardening": hardening.recorded(),
+        "kept_unit": files.read_text(paths.KUBELET_KEPT) or "",
         "etcd_servers": apiserver.argument("etcd-servers"),
         "own_autodetection": calico.has_own_autodetection(daemon_sets, FIELD_MANAGER),
         "balanced": MARKER in (files.read_text(HAPROXY_CONFIG) or ""),

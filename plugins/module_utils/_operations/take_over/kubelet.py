@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 
 from ..._core.plan import Refused
 from ..._kubeadm import kubelet_flags
@@ -14,7 +14,13 @@ from ..._kubeadm import kubelet_flags
 # kubeadm's drop-in gives the kubelet these.
 _DROP_IN_FLAGS = ("bootstrap-kubeconfig", "kubeconfig", "config")
 _UNIT_KEYS = ("Description", "Documentation", "EnvironmentFile", "ExecStart", "Restart", "RestartSec", "WantedBy")
+# kubeadm's unit does not wait for the container runtime, which a migration may replace.
 _UNIT_LINES = ("After=containerd.service", "Wants=containerd.service")
+# From kubelet_systemd_wants_dependencies and kubelet_systemd_hardening, by section. They are safe on a new node too.
+_KEPT_KEYS = {"Unit": ("Wants",), "Service": ("IPAddressDeny", "IPAddressAllow")}
+RESERVED_CGROUPS = ("kubeReservedCgroup", "systemReservedCgroup")
+# From kube_reserved and system_reserved.
+_MAKES_CGROUP = re.compile(r"ExecStartPre=/bin/mkdir -p /sys/fs/cgroup/\w+(/\S+)")
 
 
 def is_bound(flags: Sequence[str], address: str) -> bool:
@@ -31,10 +37,36 @@ def flags_file(theirs: Sequence[str], kubeadms: Sequence[str], address: str) -> 
     return kubelet_flags.as_file([*(item for item in kubeadms if _name(item) not in replaced), *kept])
 
 
-def kubelet_refusals(unit: str, flags: Sequence[str]) -> Iterator[Refused]:
-    """What kubeadm's unit and flags file cannot keep."""
-    lines = [found[0].strip() for found in re.finditer(r"^\w+=.*", unit, re.MULTILINE)]
-    extra = [line for line in lines if line.partition("=")[0] not in _UNIT_KEYS and line not in _UNIT_LINES]
+def kept_unit(unit: str) -> str:
+    """A drop-in with the unit's dependencies and IP address filter; empty if it has neither."""
+    own = _own_lines(unit)
+    sections = {name: [line for line in own if _key(line) in keys] for name, keys in _KEPT_KEYS.items()}
+    text = "".join(f"{line}\n" for name, lines in sections.items() if lines for line in (f"[{name}]", *lines))
+    return text and f"# From Kubespray's kubelet.service. New nodes get this file from a control plane node.\n{text}"
+
+
+def filters_addresses(kept: str) -> bool:
+    """Whether the kubelet exchanges packets only with listed addresses. kept: the text of that drop-in."""
+    return bool(re.search(r"^IPAddressDeny=\S", kept, re.MULTILINE))
+
+
+def _own_lines(unit: str) -> list[str]:
+    lines = [found[0].strip() for found in re.finditer(r"^\w+=.*", re.sub(r"\\\n", " ", unit), re.MULTILINE)]
+    return [line for line in lines if _key(line) not in _UNIT_KEYS and line not in _UNIT_LINES]
+
+
+def _key(line: str) -> str:
+    return line.partition("=")[0]
+
+
+def kubelet_refusals(unit: str, flags: Sequence[str], cgroups: Collection[str] = ()) -> Iterator[Refused]:
+    """What kubeadm's unit, the drop-ins and the flags file cannot keep. cgroups: those that a drop-in creates."""
+    kept = kept_unit(unit).splitlines()
+    extra = [
+        line
+        for line in _own_lines(unit)
+        if line not in kept and not ((made := _MAKES_CGROUP.fullmatch(line)) and made[1] in cgroups)
+    ]
     if extra:
         evidence = f"the kubelet's unit has settings that would be lost: {'; '.join(extra)}"
         fix = "move them to a file in /etc/systemd/system/kubelet.service.d, and give new nodes the same file"

@@ -42,6 +42,7 @@ def observe(runner: Runner) -> dict[str, Any]:
         "kubespray": theirs,
         "kubelet": settings if text and Path(paths.KUBESPRAY_KUBELET_FLAGS).exists() else None,
         "runtime": _runtime() if theirs and not ownership.managed("containerd") else None,
+        "kept_unit": _kept_unit() if theirs else "",
         "patches": any(Path(PATCHES).glob("*.yaml")),
         "timer": _has_timer(runner),
     }
@@ -107,20 +108,29 @@ def _plan_kubelet(request: Request) -> Plan:
     config, flags = files.read_text(KUBELET_CONFIG), _flags()
     if config is None:
         return Plan(retired)
-    refusals = list(kubelet.kubelet_refusals(files.read_text(LOCAL_KUBELET_UNIT) or "", flags))
+    unit = files.read_text(LOCAL_KUBELET_UNIT) or ""
+    cgroups = [simple_yaml.scalar(config, name) for name in kubelet.RESERVED_CGROUPS]
+    refusals = list(kubelet.kubelet_refusals(unit, flags, cgroups))
     if not Path(BIN_DIR, "kubelet").exists():
         refusals.append(Refused("take_over.variant", f"the kubelet is not in {BIN_DIR}", "", "move it there"))
     text = kubelet.flags_file(flags, _flags(paths.KUBELET_FLAGS), simple_yaml.scalar(config, "address"))
-    texts = {paths.KUBELET_CONFIG: config, paths.KUBELET_FLAGS: text, **request.unit_files, LOCAL_KUBELET_UNIT: None}
+    kept = _kept_unit()
+    shown = {paths.KUBELET_FLAGS: text, **({paths.KUBELET_KEPT: kept} if kept else {})}
+    texts = {paths.KUBELET_CONFIG: config, **shown, **request.unit_files, LOCAL_KUBELET_UNIT: None}
     step = Step("restart", "kubelet", "it gets kubeadm's unit and files, with its current settings", texts)
-    diff = named_diff(paths.KUBELET_FLAGS, files.read_text(paths.KUBELET_FLAGS) or "", text)
-    return Plan((step, *retired), tuple(refusals), diffs=(diff,))
+    diffs = tuple(named_diff(path, files.read_text(path) or "", new) for path, new in shown.items())
+    return Plan((step, *retired), tuple(refusals), diffs=diffs)
+
+
+def _kept_unit() -> str:
+    """An interrupted run may have replaced the unit already."""
+    return kubelet.kept_unit(files.read_text(LOCAL_KUBELET_UNIT) or "") or files.read_text(paths.KUBELET_KEPT) or ""
 
 
 def _move_kubelet(request: Request, planned: Plan) -> None:
     for step in (candidate for candidate in planned.steps if candidate.action != model.RETIRE):
         model.keep(LOCAL_KUBELET_UNIT)
-        for path in request.unit_files:
+        for path in step.data:
             Path(path).parent.mkdir(mode=0o755, parents=True, exist_ok=True)
         _KubeletWithUnit(request.runner).replace(step.data)
     unread = installation.observe(request.runner)["unread"]

@@ -21,6 +21,7 @@ from ....module_utils._core.finding import some
 from ....module_utils._core.mappings import Leaves, leaves, merge, nested
 from ....module_utils._host.runtime import mirrors
 from ....module_utils._network.load_balancer.model import LOOPBACK
+from ....module_utils._operations.take_over.kubelet import filters_addresses
 from ....module_utils._version.version import numbers
 from ..._inventory.etcd_pin import etcd_pin
 from ..._inventory.live_settings import ETCD_FLAGS, EXTRA, FEATURE_GATES, KUBELET
@@ -115,6 +116,7 @@ class Seen:
 
 def variables(seen: Seen) -> dict[str, Any]:
     """The variables that the inventory must change, with their complete values. Raises Refusal."""
+    _refuse_uneven_filter(seen)
     wanted = {**_endpoint(seen), **_kubelet(seen), **_etcd(seen)}
     wanted.update(_runtime(seen, wanted.get(DRIVER, seen.value(DRIVER))))
     wanted.update(_coredns(seen, wanted.get(EXTRA, seen.value(EXTRA))))
@@ -134,6 +136,7 @@ def notes(seen: Seen) -> Iterator[str]:
     yield from carried_network.notes(seen.cluster, seen.given, seen.calico)
     if any(kubelet["bound"] for kubelet in seen.part("kubelet").values()):
         yield "The kubelets keep listening only on their node's address. Those of new nodes listen on all addresses."
+    yield from _unit_notes(seen) if seen.part("kubelet") else ()
     runtimes = seen.part("runtime").values()
     if any(path[-1] == "base_runtime_spec" for runtime in runtimes for path in leaves(runtime["config"])):
         yield "The nodes keep /etc/containerd/cri-base.json, which limits open files. New nodes have no such file."
@@ -160,6 +163,33 @@ def agreed(by_host: Mapping[str, Leaves], decided: Values, variable: str, other_
             rule="take_over.differences",
         )
     return {path: first[path] for path in open_paths}
+
+
+def _filtering(seen: Seen) -> list[str]:
+    return [host for host, found in seen.found.items() if filters_addresses(found.get("kept_unit", ""))]
+
+
+def _unit_notes(seen: Seen) -> Iterator[str]:
+    if _filtering(seen):
+        yield (
+            f"The kubelets keep their IP address filter in {paths.KUBELET_KEPT}. From now on, it also admits the "
+            "inventory's hosts, the API's endpoint and the pod subnet."
+        )
+    if len({found.get("kept_unit", "") for found in seen.found.values()}) > 1:
+        yield f"{paths.KUBELET_KEPT} differs between the nodes. New nodes get that of a control plane node."
+
+
+def _refuse_uneven_filter(seen: Seen) -> None:
+    """Later runs learn about the filter from a control plane node."""
+    filtering = _filtering(seen)
+    without = [host for host in seen.part("cluster") if host not in filtering]
+    if filtering and without:
+        raise Refusal(
+            "kubelets with an IP address filter would lock out new control plane nodes",
+            f"{some(filtering)} has such a filter, but not the control plane node {some(without)}",
+            "run Kubespray with kubelet_systemd_hardening for all nodes first",
+            rule="take_over.kubelet_unit",
+        )
 
 
 def _endpoint(seen: Seen) -> dict[str, Any]:

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from pathlib import PurePosixPath
 from typing import Any
 
 from ....module_utils._core import paths
@@ -13,7 +14,7 @@ from ....module_utils._host.files.plan import UNTOUCHED
 from ....module_utils._host.reboot import NEEDRESTART_DROP_INS
 from ..._run.host import Host
 from ..._run.step import RoleStep, Steps
-from . import load_balancer, node_shutdown, old_copies
+from . import kubespray_units, load_balancer, node_shutdown, old_copies
 
 # The policy labels this directory lib_t, but a service leaves systemd's domain init_t only through bin_t
 # (unconfined_server_domtrans in fedora-selinux/selinux-policy). semanage is often missing, and a label that is set at
@@ -27,6 +28,7 @@ KEEPALIVED_RETRY = {
     # keepalived 2.2.4 exits with status 0 if its interface is missing.
     "content": f"# {MARKER}\n[Service]\nRestart=always\nRestartSec=5\n",
 }
+KUBELET_UNIT = "kubelet.service"
 CNI_CLEANUP = {
     "path": paths.CNI_CLEANUP,
     "content": f"# {MARKER}\n[Service]\n"
@@ -44,17 +46,20 @@ def _needrestart(host: Host, name: str, *units: str) -> list[dict[str, str]]:
     return [file] if (host.node.get("automation") or {}).get("needrestart") else []
 
 
-def _read_by_systemd(unit: str, drop_in: dict[str, str]) -> dict[str, Any]:
+def _read_by_systemd(unit: str, *drop_ins: dict[str, str]) -> dict[str, Any]:
     """Reloads systemd if the unit is already installed."""
-    return {"name": unit, "state": UNTOUCHED, "optional": True, "when_changed": [drop_in["path"]]}
+    return {"name": unit, "state": UNTOUCHED, "optional": True, "when_changed": [file["path"] for file in drop_ins]}
 
 
 def of_node(host: Host) -> dict[str, Any]:
     """needrestart's own configuration already excludes Docker Engine."""
     files = _needrestart(host, "node", "containerd", "crio", "cri-docker", "kubelet") + node_shutdown.logind_files(host)
+    drop_ins = [CNI_CLEANUP, *({"path": path, "content": text} for path, text in kubespray_units.files(host).items())]
+    # A new node may have a container runtime, but no kubelet yet.
+    runtimes = [(unit, file) for file in drop_ins if (unit := PurePosixPath(file["path"]).parent.stem) != KUBELET_UNIT]
     return {
-        "files": [*files, *old_copies.on_worker(host), CNI_CLEANUP],
-        "services": [_read_by_systemd("kubelet", CNI_CLEANUP)],
+        "files": [*files, *old_copies.on_worker(host), *drop_ins],
+        "services": [_read_by_systemd("kubelet", *drop_ins), *(_read_by_systemd(*runtime) for runtime in runtimes)],
     }
 
 

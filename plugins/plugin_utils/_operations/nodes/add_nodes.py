@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
+from ....module_utils._operations.take_over.kubelet import filters_addresses
 from ..._inventory.cluster_nodes import cluster_nodes, node_names
 from ..._inventory.schema import LEFT_ALONE
 from ..._plan import decide
@@ -14,7 +15,7 @@ from ..._plan.decide import Change
 from ..._run import local_balancers
 from ..._run.host import Host, named, unique
 from ..._run.inputs import Result
-from ..create import control_plane, firewall
+from ..create import control_plane, firewall, kubespray_units
 from ..windows.linux_only import refuse_unconnected
 
 NODES = ("control_plane", "workers", "windows_workers")
@@ -73,8 +74,17 @@ def beside(host: Host) -> dict[str, list[str]]:
     return {"balancers": [name for name in balancers if name not in joining], "alone": alone, **routes}
 
 
+def filtering(host: Host) -> dict[str, list[str]]:
+    """The existing nodes whose kubelets would drop the packets of joining nodes, and the addresses to admit."""
+    if not (host.joining and filters_addresses(host.live.get("kept_unit") or "")):
+        return {}
+    linux = unique(host.group("control_plane"), host.group("workers"))
+    others = [name for name in linux if name not in host.joining]
+    return {"filters": others, "admitted": kubespray_units.addresses(host)}
+
+
 def changes(host: Host, hosts: Mapping[str, list[str]]) -> Iterator[Change]:
-    """The result of beside, as plan entries."""
+    """The results of beside and filtering, as plan entries."""
     local = local_balancers.in_use(host)
     reason = "a control plane node joins" + (", and every node has its own load balancer" if local else "")
     for name in hosts["balancers"]:
@@ -82,6 +92,8 @@ def changes(host: Host, hosts: Mapping[str, list[str]]) -> Iterator[Change]:
     yield from firewall.planned(host, hosts["balancers"], reason)
     for name in hosts["routes"]:
         yield Change("cni", name, "add routes to the pods of the new nodes", "the pod network is bridge", 1, False)
+    for name in hosts.get("filters", ()):
+        yield Change("node_prep", name, "admit the new nodes to the kubelet", "its unit filters addresses", 1, False)
     for name in hosts["alone"]:
         reason = "with its current flags, it would bootstrap a new cluster after a disk loss"
         yield Change("control_plane", name, "restart etcd after other members have joined", reason, 15, False)

@@ -56,6 +56,7 @@ class Observed:
     migrating: the run is migrate_cluster, whose plan judges the settings that it changes.
     rebuilding: the role rebuild_cluster has planned to restore the control plane from a backup.
     rotating_ca: the cluster has two CAs, because rotate_ca has not finished.
+    kubelets_filter: the kubelets' units drop packets from unlisted addresses, and the run updates that list.
     """
 
     inventory: Inventory
@@ -80,6 +81,7 @@ class Observed:
     cilium_from_chart: bool = False
     sandbox_nodes: Sequence[str] = ()
     replacing: bool = False
+    kubelets_filter: bool = False
 
     def nodes(self) -> Iterator[tuple[str, NodeFacts]]:
         """Observed hosts that are, or become, Linux nodes."""

@@ -247,7 +247,9 @@ def paths(observed: Observed, __: Thresholds) -> Iterator[Finding]:
         peers = [entry for entry in found.get("peers", ()) if entry["host"] not in observed.unreachable]
         blocked: dict[tuple[str, str], list[str]] = {}
         for entry in peers:
-            if entry["result"] in CUT_OFF:
+            # The verification connects to the kubelets after the run has updated their filters.
+            admitted_later = observed.kubelets_filter and entry.get("port") == targets.KUBELET
+            if entry["result"] in CUT_OFF and not admitted_later:
                 udp = "/udp" if entry.get("protocol") == "udp" else ""
                 port = "IP-in-IP (IP protocol 4)" if entry.get("protocol") == "ipip" else f"{entry['port']}{udp}"
                 blocked.setdefault((entry["host"], entry["address"]), []).append(port)

@@ -24,6 +24,9 @@
                 settings=__migrate_cluster_network) }}
   when: __migrate_cluster_options | length > 0
 
+- name: Add the new pod subnet to the kubelet's IP address filter
+  kubeops.cluster.node_step: {function: "create/kubespray_units.py:admit_both"}
+
 - name: Keep pods in their network, and let them reach those of the other
   kubeops.cluster.migration:
     step: prepare_network

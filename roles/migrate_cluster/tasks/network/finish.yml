@@ -80,6 +80,9 @@
       {{ lookup('kubeops.cluster.module_options', 'create/firewall.py:rules') }}
   when: __migrate_cluster_options | length > 0
 
+- name: Remove the old pod subnet from the kubelet's IP address filter
+  kubeops.cluster.node_step: {function: "create/kubespray_units.py:admit"}
+
 - name: Remove the labels and objects of the migration
   kubeops.cluster.node_step:
     function: migration/steps.py:in_cluster

@@ -39,10 +39,29 @@ def test_a_kubelet_that_listens_on_its_nodes_address_follows_a_new_one(old: str,
     ("more", "flags", "rules"),
     [
         ("", ["--v=2"], []),
-        ("IPAddressDeny=any\n", [], ["take_over.kubelet_unit"]),
-        ("Wants=rpc-statd.service\n", [], ["take_over.kubelet_unit"]),
+        ("IPAddressDeny=any\nIPAddressAllow=localhost\nWants=rpc-statd.service\n", [], []),
+        ("ExecStartPre=/bin/mkdir -p /sys/fs/cgroup/cpuset/kube.slice\n", [], []),
+        ("ExecStartPre=/bin/mkdir -p /sys/fs/cgroup/cpuset/other.slice\n", [], ["take_over.kubelet_unit"]),
+        ("ExecStartPre=/opt/prepare\n", [], ["take_over.kubelet_unit"]),
         ("", ["--node-labels='a=b'"], ["take_over.kubelet_flags"]),
     ],
 )
 def test_kubelet_refusals(more: str, flags: list[str], rules: list[str]) -> None:
-    assert [one.rule for one in kubelet.kubelet_refusals(UNIT + more, flags)] == rules
+    assert [one.rule for one in kubelet.kubelet_refusals(UNIT + more, flags, ["/kube.slice"])] == rules
+
+
+@pytest.mark.parametrize(
+    ("more", "kept", "filters"),
+    [
+        ("", [], False),
+        ("Wants=rpc-statd.service\n", ["[Unit]", "Wants=rpc-statd.service"], False),
+        (
+            "# Hardening setup\nIPAddressDeny=any\nIPAddressAllow=localhost\\\n192.0.2.1\n",
+            ["[Service]", "IPAddressDeny=any", "IPAddressAllow=localhost 192.0.2.1"],
+            True,
+        ),
+    ],
+)
+def test_dependencies_and_the_address_filter_are_kept(more: str, kept: list[str], filters: bool) -> None:
+    text = kubelet.kept_unit(UNIT + more)
+    assert (text.splitlines()[1:], kubelet.filters_addresses(text)) == (kept, filters)

@@ -184,3 +184,13 @@ def test_only_the_etcd_flags_are_not_manual_edits() -> None:
     etcd = {"flags": {"etcd-certfile": ["/a"]}, "volumes": {"etcd-certs-0": {}}}
     manual = {"cp0": {"kube-apiserver": etcd}, "cp1": {"kube-apiserver": {"flags": {"v": ["4"], **etcd["flags"]}}}}
     assert take_over.manual_settings(manual) == ["kube-apiserver on cp1: --v=4"]
+
+
+def test_an_address_filter_is_announced_and_must_be_on_the_control_planes() -> None:
+    def filtered(found: dict[str, Any]) -> None:
+        found["kept_unit"] = "[Service]\nIPAddressDeny=any\n"
+
+    assert carried.variables(seen(filtered)) == carried.variables(seen())
+    assert [note for note in carried.notes(seen(filtered)) if "IP address filter" in note]
+    with pytest.raises(Refusal, match="lock out"):
+        carried.variables(seen(filtered, ["w3"]))

@@ -588,6 +588,14 @@ def test_a_peer_left_out_of_the_run_may_be_down_as_long_as_another_is_up() -> No
     assert ("nodes.path", "error", "w1") in found(given)
 
 
+@pytest.mark.parametrize(("filters", "expected"), [(True, set()), (False, {("nodes.path", "error", "cp2")})])
+def test_a_kubelets_own_filter_is_updated_by_the_run(filters: bool, expected: set[tuple[str, str, str]]) -> None:
+    given = play()
+    peer = {"host": "cp1", "address": "192.0.2.11", "port": 10250, "protocol": "tcp", "result": "filtered"}
+    given.update(kubelets_filter=filters, reachability={"cp2": {"peers": [peer], "names": [], "sources": []}})
+    assert found(given) == expected
+
+
 def test_paths_to_a_host_that_is_down_are_not_said_twice() -> None:
     given = play()
     complete(given)
