@@ -27,7 +27,7 @@ from ..._run.inputs import PerHost
 from ..._run.maintenance import API_SERVER, Disruption, DryRun, of_plan
 from ..._run.step import SHOWN, Steps, on_demand, procedure
 from ..._run.vault import Vault
-from ..create import control_plane, kubelet_unit, kubernetes_packages, pod_network_manifest
+from ..create import control_plane, kubelet_unit, kubernetes_packages, kubespray_units, pod_network_manifest
 from ..create.cluster import manifest_source
 from ..windows.linux_only import windows_workers
 from . import carried, inventory_update, without_vault
@@ -228,9 +228,9 @@ def observation(host: Host) -> dict[str, Any]:
     return {"service_subnet": host.setting("kubeops_service_subnet")} if host.name in host.group(CONTROL_PLANE) else {}
 
 
-def kubelet(_host: Host) -> dict[str, Any]:
-    """kubeadm's unit, for Kubespray's binary."""
-    return {"unit_files": kubelet_unit.files(BIN_DIR)}
+def kubelet(host: Host) -> dict[str, Any]:
+    """kubeadm's unit, for Kubespray's binary, and the drop-ins for its reserved cgroups."""
+    return {"unit_files": {**kubelet_unit.files(BIN_DIR), **kubespray_units.cgroup_files(host)}}
 
 
 def binaries(host: Host) -> dict[str, Any]:
