@@ -26,7 +26,7 @@ from ....module_utils._version.version import numbers
 from ..._inventory.etcd_pin import etcd_pin
 from ..._inventory.live_settings import ETCD_FLAGS, EXTRA, FEATURE_GATES, KUBELET
 from ..._inventory.model import parse_endpoint
-from ..._inventory.schema import BY_NAME
+from ..._inventory.schema import BY_NAME, NODE_KUBELET
 from ..create.dns import CACHE
 from . import carried_network
 from .from_kubespray import LOCAL_BALANCER
@@ -48,6 +48,8 @@ KUBELET_DEFAULTS: Values = {
     "nodeStatusUpdateFrequency": "10s", "podPidsLimit": -1, "readOnlyPort": 0, "rotateCertificates": True,
     "staticPodPath": paths.MANIFESTS,
 }  # fmt: skip
+# Kubespray's sample inventory suggests other amounts for the control plane nodes.
+RESERVATIONS = ("kubeReserved", "systemReserved")
 # kubeadm chooses between them on each node.
 RESOLVERS = ("/etc/resolv.conf", "/run/systemd/resolve/resolv.conf")
 # With protectKernelDefaults, a kubelet does not start without these (setupKernelTunables in pkg/kubelet/cm).
@@ -201,6 +203,10 @@ def _kubelet(seen: Seen) -> dict[str, Any]:
     if not seen.part("kubelet"):
         return {}
     by_host = {host: _kubelet_fields(kubelet) for host, kubelet in seen.part("kubelet").items()}
+    workers = [fields for host, fields in by_host.items() if host not in seen.part("cluster")]
+    for host in (name for name in seen.part("cluster") if workers and name in by_host):
+        others = {path: value for path, value in by_host[host].items() if path[0] not in RESERVATIONS}
+        by_host[host] = {**others, **_reserved(workers[0])}
     fields = agreed(
         by_host, seen.value(KUBELET), KUBELET, ", and those for single nodes in kubeops_node_kubelet_config"
     )
@@ -216,6 +222,23 @@ def _kubelet(seen: Seen) -> dict[str, Any]:
     config = merge(config, seen.value(KUBELET))
     sysctls = {SYSCTLS: {**KERNEL_DEFAULTS, **seen.value(SYSCTLS)}} if config.get("protectKernelDefaults") else {}
     return {**own, KUBELET: config, **sysctls}
+
+
+def control_plane_kubelet(seen: Seen) -> dict[str, Any]:
+    """kubeops_node_kubelet_config for the control plane nodes, if they reserve other resources than the workers."""
+    by_host = {host: _reserved(_kubelet_fields(kubelet)) for host, kubelet in seen.part("kubelet").items()}
+    control_planes = {host: fields for host, fields in by_host.items() if host in seen.part("cluster")}
+    workers = [fields for host, fields in by_host.items() if host not in control_planes]
+    if not (control_planes and workers):
+        return {}
+    decided = merge(seen.value(KUBELET), seen.value(NODE_KUBELET))
+    own = agreed(control_planes, decided, NODE_KUBELET)
+    shared = {path: value for path, value in workers[0].items() if path not in leaves(decided)}
+    return nested({path: own.get(path, "0") for path in {**shared, **own} if own.get(path) != shared.get(path)})
+
+
+def _reserved(fields: Leaves) -> Leaves:
+    return {path: value for path, value in fields.items() if path[0] in RESERVATIONS}
 
 
 def _kubelet_fields(found: Values) -> Leaves:

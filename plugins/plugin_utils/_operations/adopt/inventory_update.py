@@ -103,12 +103,29 @@ def update(directory: str, values: Mapping[str, Any], edits: str, overridden: Co
     return Plan((step,), diffs=(named_diff(str(path), old, new),))
 
 
-def refusal(where: str, reason: str, edits: str) -> Refusal:
+def add_for_group(directory: str, group: str, values: Mapping[str, Any], *, check: bool) -> Plan:
+    """Create the group's file of variables. Raises Refusal if it has one: the user has to make the edits."""
+    if not values:
+        return Plan()
+    path, text = Path(directory, "group_vars", f"{group}.yml").resolve(), f"{HEADING}\n{inventory_files.dump(values)}"
+    try:
+        _require_effect(path.with_name(Path(inventory_files.VARIABLES).name), [])
+        if any(other.name.partition(".")[0] == group for other in path.parent.iterdir()):
+            raise ValueError("the group already has variables")
+    except ValueError as error:
+        raise refusal(str(path), str(error), inventory_files.dump(values), f"the group {group}") from error
+    if not check:
+        files.write_atomic(str(path), text, mode=0o644)
+    step = Step("create", str(path), f"it needs {', '.join(values)}")
+    return Plan((step,), diffs=(named_diff(str(path), "", text),))
+
+
+def refusal(where: str, reason: str, edits: str, whose: str = "all hosts") -> Refusal:
     """The user has to make the edits."""
     return Refusal(
         f"the take-over needs other variables, and cannot write them to {where}",
         reason,
-        f"change the variables of all hosts as follows:\n{edits}Then run again",
+        f"change the variables of {whose} as follows:\n{edits}Then run again",
         rule="take_over.inventory",
     )
 

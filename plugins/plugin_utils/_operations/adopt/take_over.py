@@ -11,6 +11,7 @@ from typing import Any, TypedDict
 
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.finding import some
+from ....module_utils._core.plan import Plan
 from ....module_utils._etcd import access, quorum
 from ....module_utils._kubeadm import by_hand
 from ....module_utils._network.cni import calico_kubespray
@@ -18,7 +19,7 @@ from ....module_utils._network.load_balancer.model import LOOPBACK
 from ....module_utils._operations.take_over.model import BIN_DIR, KEPT
 from ..._inventory import adoption, extra_vars, secret_text
 from ..._inventory.cluster_nodes import cluster_nodes, node_names
-from ..._inventory.schema import BY_NAME, CONTROL_PLANE, WORKERS
+from ..._inventory.schema import BY_NAME, CONTROL_PLANE, NODE_KUBELET, WORKERS
 from ..._rules.installation import PACKAGES_BIN_DIR
 from ..._run import local_balancers
 from ..._run.control_plane import ControlPlanes
@@ -48,6 +49,7 @@ class Decided(TypedDict):
     """variables: the inventory's new ones. facts: by host, those that put them into effect."""
 
     variables: dict[str, Any]
+    of_control_planes: dict[str, Any]
     edits: str
     facts: dict[str, dict[str, Any]]
     old_endpoints: list[str]
@@ -159,13 +161,21 @@ def decide(host: Host, *, read: PerHost) -> Decided:
     _refuse_first(_variable_problems(host, seen, values), "take_over.inventory")
     edits = inventory_update.instructions(values, seen.given)
     _refuse_encrypted(host, values, edits)
+    of_control_planes = _of_control_planes(host, seen)
     shared = {name: value for name, value in values.items() if name != carried.OVERRIDES}
     port, endpoint = host.setting("kubeops_api_port"), values.get("kubeops_endpoint", host.get("kubeops_endpoint"))
     old = unique([seen.cluster["endpoint"], f"localhost:{port}", f"{LOOPBACK}:{port}"])
     return {
         "variables": values,
+        "of_control_planes": of_control_planes,
         "edits": edits,
-        "facts": {name: shared if name in seen.own_overrides else values for name in found},
+        "facts": {
+            name: {
+                **(shared if name in seen.own_overrides else values),
+                **(of_control_planes if name in addresses else {}),
+            }
+            for name in found
+        },
         "old_endpoints": [address for address in old if address != endpoint],
         "moves": seen.cluster["endpoint"] != endpoint,
         "runtimes": list(seen.part("runtime")),
@@ -185,6 +195,17 @@ def _refuse_encrypted(host: Host, values: Mapping[str, Any], edits: str) -> None
     if encrypted:
         reason = f"{some(encrypted)} has values from Ansible Vault"
         raise inventory_update.refusal("the inventory", reason, secret_text.hidden(edits, secrets))
+
+
+def _of_control_planes(host: Host, seen: carried.Seen) -> dict[str, Any]:
+    """The new variables of that group, over which a host's own value would take precedence."""
+    fields = carried.control_plane_kubelet(seen)
+    own = [name for name in host.group(CONTROL_PLANE) if fields and NODE_KUBELET in host.hostvars[name]]
+    if own:
+        edits = inventory_update.instructions({NODE_KUBELET: fields}, {})
+        reason = f"{some(own)} already has {NODE_KUBELET}"
+        raise inventory_update.refusal("the inventory", reason, edits, f"the group {CONTROL_PLANE}")
+    return {NODE_KUBELET: fields} if fields else {}
 
 
 def _seen(host: Host, found: Mapping[str, Mapping[str, Any]], own_names: Sequence[str]) -> carried.Seen:
@@ -219,7 +240,10 @@ def inventory(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any], *, 
     """Write the new variables, so that an interrupted run and all later ones have them."""
     directory = str(host.hostvars[host.group(CONTROL_PLANE)[0]].get("inventory_dir") or "")
     values, edits = decided["variables"], decided["edits"]
-    result = inventory_update.update(directory, values, edits, extra_vars.current(), check=nodes.check_mode).as_result()
+    # The group's come first: once all hosts have a value, a repeated run no longer sees the difference.
+    own = inventory_update.add_for_group(directory, CONTROL_PLANE, decided["of_control_planes"], check=nodes.check_mode)
+    shared = inventory_update.update(directory, values, edits, extra_vars.current(), check=nodes.check_mode)
+    result = Plan((*own.steps, *shared.steps), diffs=(*own.diffs, *shared.diffs)).as_result()
     return {key: result[key] for key in ("changed", "plan", "diff")}
 
 

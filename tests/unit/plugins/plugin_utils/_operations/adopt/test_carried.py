@@ -194,3 +194,15 @@ def test_an_address_filter_is_announced_and_must_be_on_the_control_planes() -> N
     assert [note for note in carried.notes(seen(filtered)) if "IP address filter" in note]
     with pytest.raises(Refusal, match="lock out"):
         carried.variables(seen(filtered, ["w3"]))
+
+
+def test_control_planes_keep_their_own_reservations() -> None:
+    worker = kubelet(kubeReserved={**theirs.RESERVED, "memory": "1Gi"}, systemReserved={"cpu": "1"})
+    found = seen(worker, ["w3"])
+    shared, own = carried.variables(found)[carried.KUBELET], carried.control_plane_kubelet(found)
+    assert (shared["kubeReserved"]["memory"], shared["systemReserved"]) == ("1Gi", {"cpu": "1"})
+    assert own == {"kubeReserved": {"memory": theirs.RESERVED["memory"]}, "systemReserved": {"cpu": "0"}}
+    assert carried.control_plane_kubelet(seen(worker, ["w3"], kubeops_node_kubelet_config=own)) == {}
+    assert carried.control_plane_kubelet(seen()) == {}
+    with pytest.raises(Refusal, match="different settings"):
+        carried.control_plane_kubelet(seen(worker, ["cp1"]))
