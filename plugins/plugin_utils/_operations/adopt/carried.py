@@ -20,10 +20,11 @@ from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import some
 from ....module_utils._core.mappings import Leaves, leaves, merge, nested
 from ....module_utils._host.runtime import mirrors
+from ....module_utils._operations.take_over.kubelet import filters_addresses
 from ....module_utils._version.version import numbers
 from ..._inventory.etcd_pin import etcd_pin
 from ..._inventory.live_settings import ETCD_FLAGS, EXTRA, FEATURE_GATES, KUBELET
-from ..._inventory.schema import BY_NAME
+from ..._inventory.schema import BY_NAME, NODE_KUBELET
 from ..create.dns import CACHE
 from . import carried_endpoint, carried_network
 
@@ -44,6 +45,8 @@ KUBELET_DEFAULTS: Values = {
     "nodeStatusUpdateFrequency": "10s", "podPidsLimit": -1, "readOnlyPort": 0, "rotateCertificates": True,
     "staticPodPath": paths.MANIFESTS,
 }  # fmt: skip
+# Kubespray's sample inventory suggests other amounts for the control plane nodes.
+RESERVATIONS = ("kubeReserved", "systemReserved")
 # kubeadm chooses between them on each node.
 RESOLVERS = ("/etc/resolv.conf", "/run/systemd/resolve/resolv.conf")
 # With protectKernelDefaults, a kubelet does not start without these (setupKernelTunables in pkg/kubelet/cm).
@@ -112,6 +115,7 @@ class Seen:
 
 def variables(seen: Seen) -> dict[str, Any]:
     """The variables that the inventory must change, with their complete values. Raises Refusal."""
+    _refuse_uneven_filter(seen)
     wanted = {**_endpoint(seen), **_kubelet(seen), **_etcd(seen)}
     wanted.update(_runtime(seen, wanted.get(DRIVER, seen.value(DRIVER))))
     wanted.update(_coredns(seen, wanted.get(EXTRA, seen.value(EXTRA))))
@@ -131,6 +135,7 @@ def notes(seen: Seen) -> Iterator[str]:
     yield from carried_network.notes(seen.cluster, seen.given, seen.calico)
     if any(kubelet["bound"] for kubelet in seen.part("kubelet").values()):
         yield "The kubelets keep listening only on their node's address. Those of new nodes listen on all addresses."
+    yield from _unit_notes(seen) if seen.part("kubelet") else ()
     runtimes = seen.part("runtime").values()
     if any(path[-1] == "base_runtime_spec" for runtime in runtimes for path in leaves(runtime["config"])):
         yield "The nodes keep /etc/containerd/cri-base.json, which limits open files. New nodes have no such file."
@@ -159,6 +164,33 @@ def agreed(by_host: Mapping[str, Leaves], decided: Values, variable: str, other_
     return {path: first[path] for path in open_paths}
 
 
+def _filtering(seen: Seen) -> list[str]:
+    return [host for host, found in seen.found.items() if filters_addresses(found.get("kept_unit", ""))]
+
+
+def _unit_notes(seen: Seen) -> Iterator[str]:
+    if _filtering(seen):
+        yield (
+            f"The kubelets keep their IP address filter in {paths.KUBELET_KEPT}. From now on, it also admits the "
+            "inventory's hosts, the API's endpoint and the pod subnet."
+        )
+    if len({found.get("kept_unit", "") for found in seen.found.values()}) > 1:
+        yield f"{paths.KUBELET_KEPT} differs between the nodes. New nodes get that of a control plane node."
+
+
+def _refuse_uneven_filter(seen: Seen) -> None:
+    """Later runs learn about the filter from a control plane node."""
+    filtering = _filtering(seen)
+    without = [host for host in seen.part("cluster") if host not in filtering]
+    if filtering and without:
+        raise Refusal(
+            "kubelets with an IP address filter would lock out new control plane nodes",
+            f"{some(filtering)} has such a filter, but not the control plane node {some(without)}",
+            "run Kubespray with kubelet_systemd_hardening for all nodes first",
+            rule="take_over.kubelet_unit",
+        )
+
+
 def _endpoint(seen: Seen) -> dict[str, Any]:
     given, port = str(seen.value("kubeops_endpoint")), int(seen.value("kubeops_api_port"))
     wanted = carried_endpoint.variables(given, port, seen.own_names)
@@ -170,6 +202,10 @@ def _kubelet(seen: Seen) -> dict[str, Any]:
     if not seen.part("kubelet"):
         return {}
     by_host = {host: _kubelet_fields(kubelet) for host, kubelet in seen.part("kubelet").items()}
+    workers = [fields for host, fields in by_host.items() if host not in seen.part("cluster")]
+    for host in (name for name in seen.part("cluster") if workers and name in by_host):
+        others = {path: value for path, value in by_host[host].items() if path[0] not in RESERVATIONS}
+        by_host[host] = {**others, **_reserved(workers[0])}
     fields = agreed(
         by_host, seen.value(KUBELET), KUBELET, ", and those for single nodes in kubeops_node_kubelet_config"
     )
@@ -185,6 +221,23 @@ def _kubelet(seen: Seen) -> dict[str, Any]:
     config = merge(config, seen.value(KUBELET))
     sysctls = {SYSCTLS: {**KERNEL_DEFAULTS, **seen.value(SYSCTLS)}} if config.get("protectKernelDefaults") else {}
     return {**own, KUBELET: config, **sysctls}
+
+
+def control_plane_kubelet(seen: Seen) -> dict[str, Any]:
+    """kubeops_node_kubelet_config for the control plane nodes, if they reserve other resources than the workers."""
+    by_host = {host: _reserved(_kubelet_fields(kubelet)) for host, kubelet in seen.part("kubelet").items()}
+    control_planes = {host: fields for host, fields in by_host.items() if host in seen.part("cluster")}
+    workers = [fields for host, fields in by_host.items() if host not in control_planes]
+    if not (control_planes and workers):
+        return {}
+    decided = merge(seen.value(KUBELET), seen.value(NODE_KUBELET))
+    own = agreed(control_planes, decided, NODE_KUBELET)
+    shared = {path: value for path, value in workers[0].items() if path not in leaves(decided)}
+    return nested({path: own.get(path, "0") for path in {**shared, **own} if own.get(path) != shared.get(path)})
+
+
+def _reserved(fields: Leaves) -> Leaves:
+    return {path: value for path, value in fields.items() if path[0] in RESERVATIONS}
 
 
 def _kubelet_fields(found: Values) -> Leaves:

@@ -11,6 +11,7 @@ from typing import Any, TypedDict
 
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.finding import some
+from ....module_utils._core.plan import Plan
 from ....module_utils._etcd import access
 from ....module_utils._kubeadm import by_hand
 from ....module_utils._network.cni import calico_kubespray
@@ -18,7 +19,7 @@ from ....module_utils._network.load_balancer import kind
 from ....module_utils._operations.take_over.model import BIN_DIR, KEPT
 from ..._inventory import adoption, extra_vars, secret_text
 from ..._inventory.cluster_nodes import cluster_nodes, node_names
-from ..._inventory.schema import BY_NAME, CONTROL_PLANE, WORKERS
+from ..._inventory.schema import BY_NAME, CONTROL_PLANE, NODE_KUBELET, WORKERS
 from ..._rules.installation import PACKAGES_BIN_DIR
 from ..._run.control_plane import ControlPlanes
 from ..._run.host import Host, unique
@@ -27,7 +28,7 @@ from ..._run.maintenance import API_SERVER, Disruption, DryRun, of_plan
 from ..._run.step import SHOWN, Steps, on_demand, procedure
 from ..._run.vault import Vault
 from ..charts import cilium
-from ..create import control_plane, kubelet_unit, kubernetes_packages, pod_network_manifest
+from ..create import control_plane, kubelet_unit, kubernetes_packages, kubespray_units, pod_network_manifest
 from ..create.cluster import manifest_source
 from ..windows.linux_only import windows_workers
 from . import carried, carried_endpoint, inventory_update, without_vault
@@ -49,6 +50,7 @@ class Decided(TypedDict):
     """variables: the inventory's new ones. facts: by host, those that put them into effect."""
 
     variables: dict[str, Any]
+    of_control_planes: dict[str, Any]
     edits: str
     facts: dict[str, dict[str, Any]]
     old_endpoints: list[str]
@@ -157,13 +159,21 @@ def decide(host: Host, *, read: PerHost) -> Decided:
     _refuse_first(_variable_problems(host, seen, values), "take_over.inventory")
     edits = inventory_update.instructions(values, seen.given)
     _refuse_encrypted(host, values, edits)
+    of_control_planes = _of_control_planes(host, seen)
     shared = {name: value for name, value in values.items() if name != carried.OVERRIDES}
     port, endpoint = host.setting("kubeops_api_port"), values.get("kubeops_endpoint", host.get("kubeops_endpoint"))
     proxied = any(host.node_of(name).get("load_balancer") == kind.STATIC_POD for name in found)
     return {
         "variables": values,
+        "of_control_planes": of_control_planes,
         "edits": edits,
-        "facts": {name: shared if name in seen.own_overrides else values for name in found},
+        "facts": {
+            name: {
+                **(shared if name in seen.own_overrides else values),
+                **(of_control_planes if name in addresses else {}),
+            }
+            for name in found
+        },
         "old_endpoints": carried_endpoint.old(seen.cluster["endpoint"], int(port), endpoint),
         "moves": seen.cluster["endpoint"] != endpoint or proxied,
         "runtimes": list(seen.part("runtime")),
@@ -192,6 +202,17 @@ def _refuse_encrypted(host: Host, values: Mapping[str, Any], edits: str) -> None
     if encrypted:
         reason = f"{some(encrypted)} has values from Ansible Vault"
         raise inventory_update.refusal("the inventory", reason, secret_text.hidden(edits, secrets))
+
+
+def _of_control_planes(host: Host, seen: carried.Seen) -> dict[str, Any]:
+    """The new variables of that group, over which a host's own value would take precedence."""
+    fields = carried.control_plane_kubelet(seen)
+    own = [name for name in host.group(CONTROL_PLANE) if fields and NODE_KUBELET in host.hostvars[name]]
+    if own:
+        edits = inventory_update.instructions({NODE_KUBELET: fields}, {})
+        reason = f"{some(own)} already has {NODE_KUBELET}"
+        raise inventory_update.refusal("the inventory", reason, edits, f"the group {CONTROL_PLANE}")
+    return {NODE_KUBELET: fields} if fields else {}
 
 
 def _seen(host: Host, found: Mapping[str, Mapping[str, Any]], own_names: Sequence[str]) -> carried.Seen:
@@ -226,7 +247,10 @@ def inventory(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any], *, 
     """Write the new variables, so that an interrupted run and all later ones have them."""
     directory = str(host.hostvars[host.group(CONTROL_PLANE)[0]].get("inventory_dir") or "")
     values, edits = decided["variables"], decided["edits"]
-    result = inventory_update.update(directory, values, edits, extra_vars.current(), check=nodes.check_mode).as_result()
+    # The group's come first: once all hosts have a value, a repeated run no longer sees the difference.
+    own = inventory_update.add_for_group(directory, CONTROL_PLANE, decided["of_control_planes"], check=nodes.check_mode)
+    shared = inventory_update.update(directory, values, edits, extra_vars.current(), check=nodes.check_mode)
+    result = Plan((*own.steps, *shared.steps), diffs=(*own.diffs, *shared.diffs)).as_result()
     return {key: result[key] for key in ("changed", "plan", "diff")}
 
 
@@ -235,9 +259,9 @@ def observation(host: Host) -> dict[str, Any]:
     return {"service_subnet": host.setting("kubeops_service_subnet")} if host.name in host.group(CONTROL_PLANE) else {}
 
 
-def kubelet(_host: Host) -> dict[str, Any]:
-    """kubeadm's unit, for Kubespray's binary."""
-    return {"unit_files": kubelet_unit.files(BIN_DIR)}
+def kubelet(host: Host) -> dict[str, Any]:
+    """kubeadm's unit, for Kubespray's binary, and the drop-ins for its reserved cgroups."""
+    return {"unit_files": {**kubelet_unit.files(BIN_DIR), **kubespray_units.cgroup_files(host)}}
 
 
 def binaries(host: Host) -> dict[str, Any]:
