@@ -12,7 +12,7 @@ from .._kube import daemon_set
 from .._kube.api import ApiClient, admin, object_path
 from .._kube.daemon_set import DaemonSet
 from .._network import proxy_mode
-from .._network.cni import calico
+from .._network.cni import calico, calico_kubespray, calico_probe
 
 OPTIONS: dict[str, Any] = {
     "mode": {"type": "str", "required": True, "choices": list(proxy_mode.MODES)},
@@ -33,6 +33,9 @@ def run(module: Call) -> dict[str, Any]:
             return {"changed": False, "plan": []}
         planned = proxy_mode.plan(seen, params["mode"])
         if params["state"] == "planned":
+            is_new = params["mode"] == "nftables" != seen.stored
+            if is_new and (network := calico_probe.live(api, proxy_mode.NAMESPACE)):
+                calico_kubespray.require_nftables(network, calico_probe.custom(api, "felixconfigurations"))
             return {**planned.as_result(), **(_rollout(api, seen, params["mode"]) if planned.changed else {})}
         if params["state"] == "finished":
             due = bool(seen.paused or seen.temporary) and seen.stored == params["mode"]

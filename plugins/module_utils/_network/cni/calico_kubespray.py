@@ -22,6 +22,9 @@ from . import calico
 from .calico_settings import CONFIG, MTU_ANNOTATION, Document, Live, Settings
 
 CONTROLLERS = "calico-kube-controllers"
+# Kubespray sets Disabled, which was Felix's default. From this version the default is Auto, which follows kube-proxy's
+# mode (NFTablesMode in Calico's felix/config/config_params.go).
+_NFTABLES, _FOLLOWS_PROXY = "FELIX_NFTABLESMODE", (3, 32)
 _NETWORK = "cni_network_config"
 _MTU = ("CNI_MTU", "FELIX_IPINIPMTU", "FELIX_VXLANMTU", "FELIX_WIREGUARDMTU")
 
@@ -80,6 +83,22 @@ def refuse(reasons: Iterable[str], running: str, wanted: str) -> None:
         raise Refusal(what, seen, fix, rule="take_over.calico")
 
 
+def require_nftables(live: Live, felix: Iterable[Mapping[str, Any]]) -> None:
+    """Raise Refusal if Kubespray's Calico would keep iptables. felix: its FelixConfigurations."""
+    node = calico.container(live.daemon_set)
+    default = "Auto" if version_of(node.get("image", "")) >= _FOLLOWS_PROXY else "Disabled"
+    stored = (item["spec"].get("nftablesMode") for item in felix if item["metadata"]["name"] == "default")
+    given = (variable.get("value") for variable in node.get("env", ()) if variable["name"] == _NFTABLES)
+    if installed(live) and next(filter(None, (*given, *stored)), default).lower() == "disabled":
+        raise Refusal(
+            "kube-proxy cannot change to nftables, because Calico would keep using iptables",
+            seen=f"{node.get('image')} runs with the nftables mode Disabled",
+            fix="keep kube-proxy's mode for one run of create_cluster with kubeops_cni: calico, which installs a "
+            f"Calico that follows kube-proxy. If you have set {_NFTABLES} or Felix's nftablesMode, remove it",
+            rule="kube_proxy.calico",
+        )
+
+
 def with_defaults(wanted: Settings, live: Live) -> Settings:
     """Fill in the encapsulation of the pools."""
     return replace(wanted, encapsulation=wanted.encapsulation or encapsulation(live) or None)
@@ -112,7 +131,10 @@ def _inherit_pod(ours: Document, theirs: Mapping[str, Any], mtu: int | None) -> 
     for container in (spec for spec in api_object.containers(ours) if spec["name"] in known):
         same = known[container["name"]]
         container.update({"resources": same["resources"]} if same.get("resources") else {})
-        container.update({"env": _environment(container.get("env") or (), same["env"], mtu)} if "env" in same else {})
+        if "env" in same:
+            follows = version_of(container.get("image", "")) >= _FOLLOWS_PROXY
+            env = [item for item in same["env"] if not (follows and item == {"name": _NFTABLES, "value": "Disabled"})]
+            container["env"] = _environment(container.get("env") or (), env, mtu)
 
 
 def _environment(ours: Iterable[Document], theirs: Iterable[Document], mtu: int | None) -> list[Document]:

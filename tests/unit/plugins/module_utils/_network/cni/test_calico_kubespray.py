@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+from contextlib import nullcontext
 from dataclasses import replace
 from typing import Any
 
@@ -90,3 +91,37 @@ def test_a_downgrade_is_refused() -> None:
     calico_kubespray.refuse([], "registry:5000/calico/node:v3.31.5", "quay.io/calico/node:v3.32.1")
     with pytest.raises(Refusal, match="and the manifest has"):
         calico_kubespray.refuse([], "quay.io/calico/node:v3.32.2", "quay.io/calico/node:v3.32.1")
+
+
+def with_nftables_mode(version: str, mode: str) -> Live:
+    live = theirs.calico()
+    calico.container(live.daemon_set)["image"] = f"quay.io/calico/node:{version}"
+    calico.set_env(calico.container(live.daemon_set), {"FELIX_NFTABLESMODE": mode} if mode else {})
+    return live
+
+
+@pytest.mark.parametrize(
+    ("version", "mode", "kept"),
+    [("v3.32.1", "Disabled", False), ("v3.31.7", "Disabled", True), ("v3.32.1", "Enabled", True)],
+)
+def test_a_calico_that_can_follow_kube_proxy_loses_kubesprays_default(version: str, mode: str, kept: bool) -> None:
+    documents = manifest()
+    calico.container(documents[0])["image"] = f"quay.io/calico/node:{version}"
+    calico_kubespray.inherit(documents, with_nftables_mode("v3.31.7", mode), None)
+    assert ({"name": "FELIX_NFTABLESMODE", "value": mode} in calico.container(documents[0])["env"]) == kept
+
+
+@pytest.mark.parametrize(
+    ("version", "mode", "stored", "refused"),
+    [
+        ("v3.29.3", "", "", True),
+        ("v3.31.7", "", "Enabled", False),
+        ("v3.32.1", "", "", False),
+        ("v3.32.1", "", "Disabled", True),
+        ("v3.32.1", "Disabled", "Enabled", True),
+    ],
+)
+def test_nftables_needs_a_calico_that_uses_it(version: str, mode: str, stored: str, refused: bool) -> None:
+    felix = [{"metadata": {"name": "default"}, "spec": {"nftablesMode": stored}}]
+    with pytest.raises(Refusal, match="iptables") if refused else nullcontext():
+        calico_kubespray.require_nftables(with_nftables_mode(version, mode), felix)
