@@ -83,6 +83,7 @@ action_groups:
     - node_settings
     - node_step
     - node_verify
+    - nodelocaldns
     - nodes_ready
     - old_copies
     - package_lists

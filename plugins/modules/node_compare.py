@@ -55,6 +55,7 @@ options:
           - node_metadata
           - node_settings
           - node_verify
+          - nodelocaldns
           - old_copies
           - packages
           - pod_addresses_info

@@ -44,6 +44,7 @@ options:
       - proxy
       - selinux
       - has_backups
+      - resolver
       - migration
       - swap
       - kernel_modules
@@ -195,6 +196,12 @@ ansible_facts:
           description: Whether SELinux is enabled, in any mode.
           type: bool
           returned: always
+        resolver:
+          description: The nameservers of the node and its pods, if it may have Kubespray's DNS cache. Otherwise empty.
+          type: dict
+          returned: always
+          version_added: 2.0.0
+          sample: {}
         has_backups:
           description: Whether C(/var/lib/kubeops/backups) exists, where copies of replaced files are kept.
           type: bool

@@ -191,6 +191,26 @@ class Kubernetes(TypedDict, total=False):
     duplicate_manifests: list[dict[str, Any]]
 
 
+class Resolver(TypedDict):
+    """The nameservers of a node that may have Kubespray's DNS cache. The fact is empty on other nodes.
+
+    kubespray: a take-over has begun. effective: those in use. files: by path. kubelet: those that new pods get.
+    pods: some of the running pods, by nameserver. cache: those of nodelocaldns's pods. names: of Services, in the
+    node's settings. reload_due: an edit was interrupted. old_dhclient: one runs since before an edit of its file.
+    """
+
+    kubespray: bool
+    effective: list[str]
+    files: dict[str, list[str]]
+    reload_due: bool
+    dhclient: bool
+    old_dhclient: bool
+    kubelet: list[str]
+    pods: dict[str, str]
+    cache: list[str]
+    names: list[str]
+
+
 class NodeFacts(TypedDict, total=False):
     """A section that could not be read is None, and notes says why.
 
@@ -219,6 +239,7 @@ class NodeFacts(TypedDict, total=False):
     proxy: Proxy | None
     selinux: bool | None
     has_backups: bool | None
+    resolver: Resolver | None
     migration: Migration | None
     swap: Swap | None
     kernel_modules: list[str] | None

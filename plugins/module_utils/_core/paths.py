@@ -49,6 +49,7 @@ RUN = "/run/kubeops"
 LOCK = f"{RUN}/kubeadm.lock"
 ETCD_BIRTH = f"{RUN}/etcd-birth.env"
 STATE = "/var/lib/kubeops"
+KUBESPRAY_KEPT = f"{STATE}/kubespray"
 BACKUPS = f"{STATE}/backups"
 # A directory for each version of kubeadm that an upgrade has fetched or replaced.
 RELEASES = f"{STATE}/releases"

@@ -130,6 +130,16 @@ def _proxy(runner: Runner) -> node_model.Proxy:
     }
 
 
+def _resolver(runner: Runner) -> Mapping[str, Any]:
+    """Other nodes do not compile its code."""
+    signs = (paths.KUBESPRAY_KUBELET_FLAGS, paths.KUBESPRAY_KEPT, "/sys/class/net/nodelocaldns")
+    if not any(Path(path).exists() for path in signs):
+        return {}
+    from . import nameservers  # noqa: PLC0415
+
+    return nameservers.observe()
+
+
 def _text(path: str) -> str:
     """The file's text; empty where it does not exist."""
     return files.read_text(path) or ""
@@ -363,6 +373,7 @@ SECTIONS: Mapping[str, Section] = {
     "proxy": _proxy,
     "selinux": lambda runner: selinux.enforcing() is not None,
     "has_backups": lambda _runner: Path(paths.BACKUPS).exists(),
+    "resolver": _resolver,
     "migration": _migration,
     "swap": _swap,
     "kernel_modules": _kernel_modules,

@@ -38,6 +38,7 @@ MODULES = (
     "node_metadata",
     "node_settings",
     "node_verify",
+    "nodelocaldns",
     "old_copies",
     "packages",
     "pod_addresses_info",
@@ -124,6 +125,7 @@ def sent_along() -> tuple[object, ...]:
         node_metadata,
         node_settings,
         node_verify,
+        nodelocaldns,
         old_copies,
         packages,
         pod_addresses_info,
@@ -136,5 +138,5 @@ def sent_along() -> tuple[object, ...]:
         bundle_install, cert_issue, cluster_verify, cni_bridge, coredns_spread, etcd_instance, etcd_verify, kube_apply,
         kubeadm_reconfigure, kubelet_csr_approve, load_balancer, managed_files, node_hardening, node_metadata,
         node_firewall, node_settings, node_verify, old_copies, packages, pod_addresses_info, windows_verify,
-        kube_proxy_mode, pod_network, cluster_dns, runtime_classes, network_policies, etcd_backup,
+        kube_proxy_mode, pod_network, cluster_dns, runtime_classes, network_policies, etcd_backup, nodelocaldns,
     )  # fmt: skip

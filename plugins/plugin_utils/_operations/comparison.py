@@ -65,6 +65,7 @@ ORDER = (
     "unneeded_windows",
     "unreachable_pods",
     "dns_settings",
+    "nodelocaldns",
     "dns",
     "nvidia_device_plugin",
     "windows_network",

@@ -13,6 +13,7 @@ from ...module_utils._core import paths
 from ...module_utils._core.finding import some
 from ...module_utils._host.files.plan import DAEMON_RELOAD, MISSING, REMOVE
 from ...module_utils._network.cni.bridge import ADDS_RETRY
+from ...module_utils._network.dns.cache import UNUSED
 from ...module_utils._operations.old_copies.plan import EARLY
 from . import typical
 
@@ -30,6 +31,7 @@ REFUSED_SETTINGS = (
     "manual_settings",
     "apply.conflict",
     "network.unmanaged",
+    "kube_proxy.calico",
     "network.cilium",
     "network.cilium_images",
     "network.cilium_ipam",
@@ -235,9 +237,9 @@ def _timer_update(step: Mapping[str, str]) -> str:
 
 
 def _addition(step: Mapping[str, str], is_policy: bool) -> str:
-    """The reason for a step that only brings a host up to this release; empty for other steps."""
-    if step["reason"] == ADDS_RETRY:
-        return ADDS_RETRY
+    """The reason for a step that only brings a host up to this release, or tidies up; empty for other steps."""
+    if step["reason"] in (ADDS_RETRY, UNUSED):
+        return step["reason"]
     if is_policy and step["action"] == DAEMON_RELOAD:
         return f"{step['reason']}; restarts nothing"
     return ADDITIONS.get(step["target"], "") if step["reason"] == MISSING else ""

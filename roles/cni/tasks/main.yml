@@ -84,6 +84,11 @@
     function: create/dns.py:settings
   run_once: true
 
+- name: Remove Kubespray's nodelocaldns if nothing uses it
+  kubeops.cluster.node_step:
+    function: create/dns.py:retire_nodelocaldns
+  run_once: true
+
 - name: Spread CoreDNS replicas across nodes
   kubeops.cluster.node_step:
     function: create/cluster.py:dns

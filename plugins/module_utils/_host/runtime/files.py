@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import base64
 import json
+import re
 from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
@@ -259,3 +260,10 @@ def _crictl(settings: Settings) -> dict[str, Any]:
     endpoint = "unix://" + RUNTIMES[settings.name].socket
     content = f"{HEADER}runtime-endpoint: {endpoint}\nimage-endpoint: {endpoint}\ntimeout: 10\n"
     return _file(CRICTL_CONFIG, content, restart=False)
+
+
+def data_directory(containerd_config: str) -> str:
+    """containerd's setting root."""
+    top = re.split(r"^\s*\[", containerd_config, maxsplit=1, flags=re.MULTILINE)[0]
+    found = re.search(r"^\s*root\s*=\s*[\"']([^\"']+)", top, re.MULTILINE)
+    return found[1] if found else "/var/lib/containerd"

@@ -17,8 +17,11 @@ from typing import Any
 from ..._kube.apply.objects import Object
 
 NAME = "dns-cache"
+KUBESPRAYS = "nodelocaldns"
 NAMESPACE = "kube-system"
 LABELS = {"k8s-app": NAME}
+# The reason in a plan for the removal of Kubespray's cache, which is no drift.
+UNUSED = "no pod or node uses it any more"
 # Queries go on over TCP, which does not suffer from lost conntrack entries. Negative answers are kept only briefly, so
 # that a new Service is soon found.
 _COREFILE = """.:53 {{

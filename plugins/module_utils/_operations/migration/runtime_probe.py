@@ -15,7 +15,7 @@ from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
 from ..._health.node_facts import disk_space
 from ..._host.runtime import cri, ownership, restart
-from ..._host.runtime.files import CONTAINERD_CONFIG, DOCKER_CONFIG
+from ..._host.runtime.files import CONTAINERD_CONFIG, DOCKER_CONFIG, data_directory
 from ..._host.systemd.probe import read_units
 from ..._kube.api import ApiClient, config_map_data
 from ..._kubeadm import kubelet_settings
@@ -76,7 +76,7 @@ def observe(runner: Runner, _settings: Mapping[str, Any]) -> State:
     items = node_pods() if leaves else []
     units = read_units(runner, [CONTAINERD, DOCKER])
     has_docker = name == DOCKER and units[DOCKER].active
-    root = runtime_settings.data_directory(files.read_text(CONTAINERD_CONFIG) or "")
+    root = data_directory(files.read_text(CONTAINERD_CONFIG) or "")
     return {
         "name": name,
         "managed": bool(name) and ownership.managed(name),

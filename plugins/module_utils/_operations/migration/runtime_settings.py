@@ -120,10 +120,3 @@ def sandbox_image(containerd_config: str) -> str:
     """Of containerd 1.x or 2.x; empty if it uses its default."""
     found = re.search(r"^\s*sandbox(?:_image)?\s*=\s*[\"']([^\"']+)", containerd_config, re.MULTILINE)
     return found[1] if found else ""
-
-
-def data_directory(containerd_config: str) -> str:
-    """containerd's setting root."""
-    top = re.split(r"^\s*\[", containerd_config, maxsplit=1, flags=re.MULTILINE)[0]
-    found = re.search(r"^\s*root\s*=\s*[\"']([^\"']+)", top, re.MULTILINE)
-    return found[1] if found else "/var/lib/containerd"

@@ -6,11 +6,11 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Mapping
+import re
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 from urllib.parse import quote
 
-from ..._core import files
 from ..._core.errors import Refusal
 from ..._core.finding import some
 from ..._kube import workload
@@ -21,9 +21,8 @@ from ..._network.dns import cache, coredns, corefile
 Object = Mapping[str, Any]
 
 NAMESPACE = "kube-system"
-# The kubelet gives one of these to pods with dnsPolicy Default.
-RESOLV_CONFS = ("/etc/resolv.conf", "/run/systemd/resolve/resolv.conf")
-DNS_CACHE = "nodelocaldns"
+DNS_CACHE = cache.KUBESPRAYS
+_INSTEAD = " # instead of /etc/resolv.conf"
 _CACHE_PLUGINS = ("errors", "cache", "reload", "loop", "bind", "forward", "prometheus", "health")
 # Kubespray's cache does not ask CoreDNS for external names, so these have had no effect on them.
 _ANSWERING_PLUGINS = ("rewrite", "template", "k8s_external", "hosts")
@@ -41,10 +40,9 @@ def observe(api: ApiClient, service_subnet: str) -> dict[str, str] | None:
     theirs = api.get(object_path("configmaps", DNS_CACHE, NAMESPACE))
     if not theirs or not api.get(object_path("daemonsets", DNS_CACHE, NAMESPACE, workload.APPS)):
         return None
-    address, text = cache.nameservers(service_subnet)[0], theirs["data"].get("Corefile", "")
-    found = {"loop": looping_address(text, "\n".join(files.read_text(path) or "" for path in RESOLV_CONFS))}
+    address, text = cache.nameservers(service_subnet)[0], as_written(theirs["data"].get("Corefile", ""))
     if taken := sorted(services(api, f"spec.clusterIP={address}") - {f"{NAMESPACE}/{cache.NAME}"}):
-        return {**found, "stays": f"the Service {taken[0]} has the new cache's address, {address}"}
+        return {"stays": f"the Service {taken[0]} has the new cache's address, {address}"}
     policies = [
         policy
         for group, kinds in POLICIES.items()
@@ -52,7 +50,7 @@ def observe(api: ApiClient, service_subnet: str) -> dict[str, str] | None:
         for policy in calico_probe.custom(api, kind, group)
     ]
     cluster_dns = (api.get(coredns.CONFIG) or {}).get("data", {}).get("Corefile", "")
-    return {**found, "stays": why_cache_stays(text, cluster_dns, policies)}
+    return {"stays": why_cache_stays(text, cluster_dns, policies)}
 
 
 def services(api: ApiClient, selector: str) -> set[str]:
@@ -72,8 +70,7 @@ def why_cache_stays(cache: str, cluster_dns: str, policies: Iterable[Object]) ->
         )
     except Refusal as error:
         return f"a Corefile cannot be read: {error.seen}"
-    # The zones of the cluster, and the two reverse zones, go to CoreDNS.
-    if _plugins(cached) - {*_CACHE_PLUGINS} or len({_targets(server) for server in cached if not _is_root(server)}) > 1:
+    if has_own_answers(cached):
         return "it has its own zones, hosts or plugins"
     if _plugins(served) & {*_ANSWERING_PLUGINS} or not all(map(_is_root, served)):
         return "CoreDNS has its own zones, hosts or rewrite rules"
@@ -83,22 +80,31 @@ def why_cache_stays(cache: str, cluster_dns: str, policies: Iterable[Object]) ->
     return f"the network policies {some(blocking)} may block another DNS server" if blocking else ""
 
 
-def looping_address(cache: str, resolv_conf: str) -> str:
-    """The cache's own address, if a new pod of it would forward to that and exit (plugin/loop in CoreDNS).
+def has_own_answers(servers: Sequence[corefile.Entry]) -> bool:
+    """Whether it does more than forward. The zones of the cluster, and the two reverse zones, go to CoreDNS."""
+    targets = {_targets(server) for server in servers if server.words and not _is_root(server)}
+    return bool(_plugins(servers) - {*_CACHE_PLUGINS}) or len(targets) > 1
 
-    Kubespray adds the address to the node's resolv.conf after it has started the first pods, which keep their copy.
-    """
+
+def root_server(cache: str) -> tuple[str, Sequence[str]]:
+    """Its address, and where it forwards external names; empty if its Corefile does not tell."""
     try:
-        roots = [
-            server
-            for server in corefile.parse(cache).block
-            if _is_root(server) and "/etc/resolv.conf" in _targets(server)
-        ]
+        roots = [server for server in corefile.parse(cache).block if _is_root(server)]
     except Refusal:
-        return ""  # why_cache_stays reports it
-    bound = [address for server in roots if (bind := server.find("bind")) for address in bind.words[1:]]
-    nameservers = [line.split()[:2] for line in resolv_conf.splitlines()]
-    return next((address for address in bound if ["nameserver", address] in nameservers), "")
+        return "", ()
+    bind = roots[0].find("bind") if roots else None
+    return (bind.words[-1], _targets(roots[0])[2:]) if bind else ("", ())
+
+
+def forwarding_to(cache: str, servers: Sequence[str]) -> str:
+    """The Corefile with these servers in the place of resolv.conf."""
+    line = r"^([ \t]*forward \. )/etc/resolv\.conf( \{)?[ \t]*$"
+    return re.sub(line, rf"\g<1>{' '.join(servers)}\2{_INSTEAD}", as_written(cache), flags=re.MULTILINE)
+
+
+def as_written(cache: str) -> str:
+    """The Corefile before forwarding_to."""
+    return re.sub(rf"(forward \. )[^{{\n]*?( \{{)?{re.escape(_INSTEAD)}", r"\1/etc/resolv.conf\2", cache)
 
 
 def _plugins(servers: Iterable[corefile.Entry]) -> set[str]:

@@ -18,7 +18,7 @@ from ..endpoint.plan import Wanted
 
 BIN_DIR = "/usr/local/bin"
 # Unlike backups, these files do not expire.
-KEPT = f"{paths.STATE}/kubespray"
+KEPT = paths.KUBESPRAY_KEPT
 RETIRE = "retire"
 SYSTEMCTL_SECONDS = 180.0
 

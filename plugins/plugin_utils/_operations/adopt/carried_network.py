@@ -48,12 +48,7 @@ def notes(cluster: Values, given: Values, manifest: Manifest) -> Iterator[str]:
     if cluster["dns_cache"] and (why := _why_cache_stays(cluster, given)):
         yield f"Pods keep using nodelocaldns, which will not be upgraded, because {why}."
     elif cluster["dns_cache"] and not given.get(CACHE):
-        yield "New pods get the collection's DNS cache. nodelocaldns stays for the running pods and the nodes."
-    if address := (cluster["dns_cache"] or {}).get("loop"):
-        yield (
-            f"nodelocaldns would forward to itself and crash after a reboot or rotate_ca. Remove {address} from the "
-            "nameservers of all nodes before that (docs/coming_from_kubespray.md#remove-nodelocaldns)."
-        )
+        yield "New pods get the collection's DNS cache. Running pods keep nodelocaldns until they are recreated."
 
 
 def _why_calico_stays(found: Values, given: Values, manifest: Manifest) -> str:

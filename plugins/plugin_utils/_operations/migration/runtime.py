@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any, TypedDict, cast
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding, counted, merge, some
-from ....module_utils._operations.migration import runtime_settings
+from ....module_utils._host.runtime.files import data_directory
 from ....module_utils._operations.migration.runtime_probe import State
 from ....module_utils._operations.migration.runtime_settings import CONTAINERD, CRIO, DOCKER
 from ....module_utils._version.version import numbers
@@ -148,7 +148,7 @@ def _obstacles(scene: Scene, name: str, wanted: str) -> Iterator[Finding]:
         message = f"is for {TITLES[state['name']]}, but would now apply to containerd"
         yield Finding("migration.runtime", ERROR, message, "remove it for these hosts", (name,), variable, value)
     root = state["containerd_root"]
-    if state["name"] == DOCKER and root != overrides.get("root", runtime_settings.data_directory("")):
+    if state["name"] == DOCKER and root != overrides.get("root", data_directory("")):
         message = f"Docker Engine's containerd has its data in {root}, and would get another directory"
         yield Finding("migration.runtime", ERROR, message, f"add root: {root}", (name,), OVERRIDES)
     if overrides.get("root", root) == root and state["free_mib"] < state["images_mib"]:

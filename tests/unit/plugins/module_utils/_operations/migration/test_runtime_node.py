@@ -10,6 +10,7 @@ import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import paths
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.module_utils._host.runtime import cri, files, handlers
+from ansible_collections.kubeops.cluster.plugins.module_utils._host.runtime.files import data_directory
 from ansible_collections.kubeops.cluster.plugins.module_utils._host.runtime.model import Settings
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.migration import (
     runtime_node,
@@ -89,7 +90,7 @@ def test_externally_managed_files_keep_their_settings():
     [('root = "/data"\n[a]\n', "/data"), ('#root = "/x"\n[a]\nroot = "/y"\n', "/var/lib/containerd")],
 )
 def test_data_directory(config, root):
-    assert runtime_settings.data_directory(config) == root
+    assert data_directory(config) == root
 
 
 def test_flags_from_elsewhere_cannot_be_edited():

@@ -8,10 +8,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
-from ansible_collections.kubeops.cluster.plugins.module_utils._operations.take_over.dns_cache import (
-    looping_address,
-    why_cache_stays,
-)
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.take_over.dns_cache import why_cache_stays
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.adopt import carried, carried_network
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.adopt.carried_network import Manifest
 
@@ -98,20 +95,3 @@ def test_why_the_cache_stays(cache: str, policies: list[Any], reason: str) -> No
 @pytest.mark.parametrize("corefile", [ROOT.replace("cache 30", "rewrite name a b"), ROOT + "corp:53 {\n  cache\n}\n"])
 def test_the_cache_stays_if_coredns_would_answer_external_names_differently(corefile: str) -> None:
     assert why_cache_stays(theirs.DNS_CACHE, corefile, []).startswith("CoreDNS has its own")
-
-
-@pytest.mark.parametrize(
-    ("upstream", "resolv_conf", "loop"),
-    [
-        ("/etc/resolv.conf", "domain cluster.local\nnameserver 169.254.25.10\nnameserver 10.8.0.1\n", "169.254.25.10"),
-        ("/etc/resolv.conf", "nameserver 10.8.0.1\r\nnameserver\t169.254.25.10 # cache\r\n", "169.254.25.10"),
-        ("/etc/resolv.conf", "# nameserver 169.254.25.10\nnameserver 169.254.25.100\n\n", ""),
-        ("10.8.0.1", "nameserver 169.254.25.10\n", ""),
-        ("/etc/resolv.conf {", "nameserver 169.254.25.10\n", ""),
-    ],
-)
-def test_a_cache_that_would_forward_to_itself_is_named(upstream: str, resolv_conf: str, loop: str) -> None:
-    found = looping_address(theirs.DNS_CACHE.replace("10.8.0.1", upstream), resolv_conf)
-    assert found == loop
-    notes = carried_network.notes(cluster(dns_cache={"stays": "", "loop": found}), {}, OURS)
-    assert any("Remove 169.254.25.10" in note for note in notes) == bool(loop)
