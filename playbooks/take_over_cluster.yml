@@ -150,6 +150,15 @@
           when: inventory_hostname == ansible_play_hosts | first
           changed_when: false
 
+    - name: Plan the nodes' nameservers
+      kubeops.cluster.node_step:
+        function: create/dns.py:retire_nodelocaldns
+        inputs: {taking_over: true}
+      register: __take_over_nameservers
+      when: inventory_hostname == ansible_play_hosts | first
+      check_mode: true
+      changed_when: ansible_check_mode and __take_over_nameservers.changed
+
     - name: Decide whether anything is left to take over
       kubeops.cluster.role_plan:
         function: adopt/take_over.py:due
@@ -171,6 +180,7 @@
           load_balancer: __take_over_balancer
           nodes: __take_over_kubeconfigs
           cluster: __take_over_endpoint
+          cni: __take_over_nameservers
       run_once: true
       when: __take_over_due.hosts | length > 0
 
@@ -233,6 +243,13 @@
       kubeops.cluster.node_step:
         function: adopt/take_over.py:inventory
         inputs: {decided: "{{ __take_over }}"}
+      run_once: true
+
+    # Before any pod is recreated, because some copy the node's nameservers.
+    - name: Remove nodelocaldns from the nodes' nameservers
+      kubeops.cluster.node_step:
+        function: create/dns.py:retire_nodelocaldns
+        inputs: {taking_over: true}
       run_once: true
 
     - name: Disable Kubespray's renewal timer

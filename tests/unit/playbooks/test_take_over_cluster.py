@@ -91,6 +91,19 @@ def test_a_dry_run_shows_the_plan_and_writes_nothing(tmp_path: Path, variables: 
 
 
 @FULL_ONLY
+def test_a_resolver_is_edited_after_the_plan_and_before_any_kubelet(tmp_path: Path, variables: Path) -> None:
+    facts = answers("w3")["node_facts"]
+    facts["ansible_facts"]["kubeops_node"]["resolver"] = {"kubespray": False}
+    step = {"action": "edit", "target": "the resolver of w3", "reason": "a test"}
+    edits = [{"node": "w3", "address": "169.254.25.10", "instead": []}]
+    planned = {"changed": True, "plan": [step], "edits": edits, "stays": ["nodelocaldns stays"]}
+    own = {name: {"nodelocaldns": planned} for name in theirs.CONTROL_PLANES}
+    code, said = run(tmp_path, **own, w3={"node_facts": facts, "nodelocaldns": {"failed": True, "msg": "read-only"}})
+    assert code != 0 and "nodelocaldns stays" in said and "Restart the kubelet with" not in said, said
+    assert said.index("Remove nodelocaldns from") < said.index("read-only")
+
+
+@FULL_ONLY
 def test_a_variable_from_a_vault_is_left_to_the_user(tmp_path: Path, variables: Path) -> None:
     (tmp_path / "group_vars/control_plane.yml").write_text('kubeops_kubelet_config: {providerID: "{{ vault_token }}"}')
     (tmp_path / "group_vars/workers.yml").write_text('kubeops_kubelet_config: {providerID: "{{ vault_token }}"}')
