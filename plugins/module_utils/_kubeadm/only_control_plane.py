@@ -15,12 +15,14 @@ Left alone, the kubelet and the API server wait for three things:
 
 from __future__ import annotations
 
+import ctypes
+import os
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 
-from .._core import clock, duration, paths
+from .._core import clock, duration, files, paths
 from .._core.errors import KubeopsError
 from .._host import static_pods
 from .._host.runtime import cri
@@ -36,6 +38,7 @@ STOP_SECONDS = 30
 # The API server of a new cluster closes its watches within 5 s, and then flushes its audit log.
 DRAIN_SECONDS = 6
 SHUTDOWN_DELAY = "shutdown-delay-duration"
+AT_FDCWD, RENAME_EXCHANGE = -100, 2
 
 
 def is_this_node() -> bool:
@@ -140,14 +143,26 @@ def _await_removal(uids: set[str], stop: threading.Event) -> bool:
 
 
 def _add_again() -> None:
-    """Move the manifest away and back, as kubeadm does to restart etcd.
+    """Make the kubelet see the manifest move away and back, as it does when kubeadm restarts etcd.
 
     The kubelet starts such a pod in its next housekeeping, within 2 s (HandlePodCleanups in
-    pkg/kubelet/kubelet_pods.go). It ignores hidden files. Only the second rename is synced, so that the manifest is
-    gone for just an instant.
+    pkg/kubelet/kubelet_pods.go). It ignores hidden files. An exchange with a copy causes the same inotify events as two
+    renames, and an interruption cannot leave the node without the manifest. The second one restores the inode.
     """
     manifest = static_pods.manifest(API_SERVER)
-    static_pods.move(manifest.rename(manifest.with_name(f".{manifest.name}")), manifest)
+    copy = manifest.with_name(f".{manifest.name}")
+    files.write_atomic(str(copy), manifest.read_bytes(), mode=0o600)
+    try:
+        _exchange(manifest, copy)
+        _exchange(manifest, copy)
+    finally:
+        copy.unlink()
+
+
+def _exchange(first: Path, second: Path) -> None:
+    """renameat2(2), which Python's os module lacks."""
+    if ctypes.CDLL(None, use_errno=True).renameat2(AT_FDCWD, bytes(first), AT_FDCWD, bytes(second), RENAME_EXCHANGE):
+        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()), str(first))
 
 
 def _sandboxes() -> list[cri.Sandbox]:

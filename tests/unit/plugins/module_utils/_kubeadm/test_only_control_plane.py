@@ -179,3 +179,19 @@ def test_an_etcd_that_runs_beside_its_successor_is_stopped_gracefully(monkeypatc
     monkeypatch.setattr(cri, "local", lambda: runtime)
     containers.stop(ETCD, 10)
     assert stopped == [("old", 10)]
+
+
+def test_the_manifest_exists_at_every_moment_while_it_is_added_again(monkeypatch, tmp_path):
+    manifest, seen, exchange = tmp_path / "kube-apiserver.yaml", [], only_control_plane._exchange
+    manifest.write_text("kind: Pod")
+    inode = manifest.stat().st_ino
+
+    def watched(first, second):
+        exchange(first, second)
+        seen.append((manifest.read_text(), manifest.stat().st_ino == inode))
+
+    monkeypatch.setattr(only_control_plane.static_pods, "manifest", lambda _name: manifest)
+    monkeypatch.setattr(only_control_plane, "_exchange", watched)
+    only_control_plane._add_again()
+    assert seen == [("kind: Pod", False), ("kind: Pod", True)]
+    assert list(tmp_path.iterdir()) == [manifest]
