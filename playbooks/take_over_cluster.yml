@@ -104,6 +104,7 @@
         manual: "{{ __take_over_options.manual | default(omit) }}"
         accept_losses: "{{ __take_over_options.accept_losses | default(omit) }}"
         patch_files: "{{ __take_over_options.patch_files | default(omit) }}"
+        helm_release: "{{ __take_over_options.helm_release | default(omit) }}"
       vars:
         __take_over_options: >-
           {{ lookup('kubeops.cluster.module_options', 'adopt/take_over.py:everything',
@@ -150,6 +151,15 @@
           when: inventory_hostname == ansible_play_hosts | first
           changed_when: false
 
+    - name: Plan the change of Cilium's chart
+      kubeops.cluster.node_step: {function: "charts/cilium_rollout.py:apply"}
+      register: __take_over_cilium
+      when:
+        - inventory_hostname == ansible_play_hosts | first
+        - kubeops_cni | default('') == 'cilium'
+      check_mode: true
+      changed_when: false
+
     - name: Decide whether anything is left to take over
       kubeops.cluster.role_plan:
         function: adopt/take_over.py:due
@@ -171,6 +181,7 @@
           load_balancer: __take_over_balancer
           nodes: __take_over_kubeconfigs
           cluster: __take_over_endpoint
+          cni: __take_over_cilium
       run_once: true
       when: __take_over_due.hosts | length > 0
 
@@ -305,6 +316,10 @@
         endpoint: "{{ kubeops_endpoint }}"
         old_endpoints: "{{ kubeops_old_endpoints | default([], true) }}"
 
+    - name: Restart static pods that mount a replaced file, such as kube-vip
+      kubeops.cluster.static_pods: {state: refreshed, names: []}
+      when: inventory_hostname in groups['control_plane']
+
 - name: Cluster - use the new endpoint, and take a snapshot
   hosts: *control_planes
   gather_facts: false
@@ -317,6 +332,16 @@
     - name: Update the ConfigMaps
       kubeops.cluster.node_step: {function: "nodes/endpoint.py:cluster"}
       run_once: true
+
+    - name: Point Cilium at the new endpoint, one node at a time
+      when: kubeops_cni | default('') == 'cilium'
+      run_once: true
+      block:
+        - name: Variables of the test pods
+          ansible.builtin.include_role: {name: kubeops.cluster.cluster_verify, tasks_from: variables, public: true}
+
+        - name: Deploy Cilium's chart
+          kubeops.cluster.node_step: {function: "charts/cilium_rollout.py:apply"}
 
     - name: Point Calico at the new endpoint
       kubeops.cluster.take_over:

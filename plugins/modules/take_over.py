@@ -56,6 +56,10 @@ options:
     description: The port of the API servers and of nginx-proxy.
     type: int
     default: 6443
+  helm_release:
+    description: A Helm release whose workloads may use the old endpoints, because the playbook upgrades it.
+    type: str
+    default: ''
   unit_files:
     description: The content of the kubelet's new unit and drop-in, by path.
     type: dict
@@ -130,6 +134,7 @@ def main() -> None:
             "endpoint": {"type": "str", "default": ""},
             "old_endpoints": {"type": "list", "elements": "str", "default": []},
             "api_port": {"type": "int", "default": 6443},
+            "helm_release": {"type": "str", "default": ""},
             "unit_files": {"type": "dict", "default": {}},
             "bin_dir": {"type": "path", "default": BIN_DIR},
             "service_subnet": {"type": "str", "default": ""},
@@ -181,7 +186,7 @@ def _request(runner: Runner, params: Mapping[str, Any], staged: str) -> Request:
     own = with_own_socket(argspec.node(params["node"]))
     own = replace(own, patches=staged or own.patches)
     documents = config.init_documents(argspec.cluster(params["cluster"]), own)
-    return replace(request, documents=tuple(documents), address=own.address)
+    return replace(request, documents=tuple(documents), address=own.address, helm_release=params["helm_release"])
 
 
 def ensure(part: Part, request: Request, check_mode: bool) -> Plan:

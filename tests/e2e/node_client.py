@@ -55,7 +55,7 @@ def requests(
 ) -> Iterator[dict[str, Counted]]:
     """The counts of these clients are complete after the block, and are printed. prefix: as from pod_client.in_pod."""
     quiet.wait()
-    service = cluster.kubectl("cp2", "get service kubernetes -o jsonpath='{.spec.clusterIP}'").strip()
+    service = cluster.kubectl("cp1", "get service kubernetes -o jsonpath='{.spec.clusterIP}'").strip()
     counted, base = {name: Counted() for name in names}, "/run/api-client"
     cluster.sh(node, f"rm -f {base}.*; cat > {base}.py <<'EOF'\n{PROGRAM}\nEOF")
     for name in names:

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A cluster that Kubespray created is taken over, and then managed like any other. The tests run in this order.
 
-KUBEOPS_E2E_KUBESPRAY=LAB:INVENTORY names a lab and Kubespray's inventory. The lab has the control planes cp1 to cp3,
-the worker w1, and an unused node w2. The bundle has the cluster's version and the next minor version. The adopted
-inventory and the logs stay in the lab's directory, so each test can also run alone. Use pytest -x -s.
+KUBEOPS_E2E_KUBESPRAY=LAB:INVENTORY names a lab and Kubespray's inventory. The lab has one or three control plane
+nodes, the worker w1, and an unused node w2. The bundle has the cluster's version and the next minor version. The
+adopted inventory and the logs stay in the lab's directory, so each test can also run alone. Use pytest -x -s.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ import pytest
 import yaml
 
 from . import kills, node_client, traffic
-from .cluster import BUNDLE, KUBEADM_EXTRA, PlaybookRun, merged
+from .cluster import BUNDLE, KUBEADM_EXTRA, Cluster, PlaybookRun, merged
 from .conftest import bundle_versions
 from .plain_kubeadm import PlainCluster
 
@@ -31,7 +31,9 @@ pytestmark = pytest.mark.skipif(
     not THEIR_INVENTORY, reason="needs a lab that Kubespray set up: KUBEOPS_E2E_KUBESPRAY=LAB:INVENTORY"
 )
 
-CONTROL_PLANES = ("cp1", "cp2", "cp3")
+CONTROL_PLANES = tuple(Cluster(LAB, "").inventory_data()["all"]["children"]["control_plane"]["hosts"]) if LAB else ()
+SEVERAL_ONLY = pytest.mark.skipif(len(CONTROL_PLANES) < 3, reason="needs three control plane nodes")
+OUTAGE_SECONDS = 20
 NODES = (*CONTROL_PLANES, "w1")
 NEW = "w2"
 TAKE_OVER = "take_over_cluster"
@@ -60,7 +62,7 @@ NAMESERVERS = ["10.233.0.11", "10.233.0.10"]
 def adopted() -> PlainCluster:
     cluster = PlainCluster(LAB, "", names=NODES)
     cluster.own_inventory = cluster.inventory.parent / "adopted"
-    cluster.version = cluster.nodes("cp2")["cp2"]["version"].lstrip("v")
+    cluster.version = cluster.nodes("cp1")["cp1"]["version"].lstrip("v")
     return cluster
 
 
@@ -82,7 +84,23 @@ def without_loss(cluster: PlainCluster, step: str) -> Iterator[None]:
     """The Service's failures are only printed: it has no load balancer that an API server could leave first."""
     with node_client.requests(cluster, "w1", step) as counted:
         yield
-    assert counted[node_client.ENDPOINT].failures == []
+    failures = counted[node_client.ENDPOINT].failures
+    if len(CONTROL_PLANES) > 1:
+        assert failures == []
+    else:
+        print(f"{step}: the API was down for {outages(failures)} s")
+        assert max(outages(failures), default=0) <= OUTAGE_SECONDS
+
+
+def outages(failures: list[str]) -> list[int]:
+    """The seconds of each series of failed requests. A line begins with the duration and the end of one."""
+    spans: list[list[float]] = []
+    for took, moment, *_rest in map(str.split, failures):
+        end = datetime.strptime(f"{moment}Z", "%X%z").timestamp()
+        if not spans or end - float(took) > spans[-1][1] + 2:
+            spans.append([end - float(took), end])
+        spans[-1][1] = end
+    return [round(end - start) for start, end in spans]
 
 
 def edit(cluster: PlainCluster, values: dict[str, Any], name: str = "group_vars/all.yml") -> None:
@@ -95,7 +113,7 @@ def variables(cluster: PlainCluster) -> dict[str, Any]:
 
 
 def items(cluster: PlainCluster, what: str) -> list[dict[str, Any]]:
-    return list(json.loads(cluster.kubectl("cp2", f"get {what} -o json"))["items"])
+    return list(json.loads(cluster.kubectl("cp1", f"get {what} -o json"))["items"])
 
 
 def workloads(cluster: PlainCluster) -> dict[str, tuple[str, str]]:
@@ -105,19 +123,20 @@ def workloads(cluster: PlainCluster) -> dict[str, tuple[str, str]]:
 
 
 def kubelet_settings(cluster: PlainCluster, node: str) -> dict[str, Any]:
-    running = json.loads(cluster.kubectl("cp2", f"get --raw /api/v1/nodes/{node}/proxy/configz"))["kubeletconfig"]
+    running = json.loads(cluster.kubectl("cp1", f"get --raw /api/v1/nodes/{node}/proxy/configz"))["kubeletconfig"]
     return {name: running.get(name) for name in KUBELET_FIELDS}
 
 
 def felix_settings(cluster: PlainCluster) -> dict[str, Any]:
-    (found,) = items(cluster, "-n kube-system daemonsets -l k8s-app=calico-node")
-    (container,) = found["spec"]["template"]["spec"]["containers"]
-    return {entry["name"]: entry.get("value") for entry in container["env"] if entry["name"].startswith("FELIX_")}
+    """Empty without Calico."""
+    found = items(cluster, "-n kube-system daemonsets -l k8s-app=calico-node")
+    entries = [entry for agents in found for entry in agents["spec"]["template"]["spec"]["containers"][0]["env"]]
+    return {entry["name"]: entry.get("value") for entry in entries if entry["name"].startswith("FELIX_")}
 
 
 def members(cluster: PlainCluster) -> dict[str, str]:
     """The ID of each etcd member by its name."""
-    return {one["name"]: one["ID"] for one in json.loads(cluster.sh("cp2", ETCD_MEMBERS))["members"]}
+    return {one["name"]: one["ID"] for one in json.loads(cluster.sh("cp1", ETCD_MEMBERS))["members"]}
 
 
 def etcd_images(cluster: PlainCluster) -> set[str]:
@@ -151,6 +170,7 @@ def test_the_cluster_is_adopted(theirs: PlainCluster, adopted: PlainCluster) -> 
 
 def test_pods_reach_each_other_and_a_service(adopted: PlainCluster) -> None:
     adopted.install(kinds=["image"], control_plane=False)
+    adopted.kubectl("cp1", "label --overwrite namespace default pod-security.kubernetes.io/enforce=privileged")
     traffic.verify(adopted, NODES)
 
 
@@ -162,6 +182,23 @@ def test_a_dry_run_shows_the_plan_and_changes_nothing(adopted: PlainCluster) -> 
     assert variables(adopted) == before
     for node in NODES:
         assert adopted.sh(node, f"ls -d /var/lib/kubeops/kubespray {PKI}/etcd", check=False) == ""
+
+
+def test_a_member_that_does_not_start_returns_to_its_service(adopted: PlainCluster) -> None:
+    """etcd rejects this value only when it starts. The next test does not need this one."""
+    before, path = workloads(adopted), adopted.own_inventory / "group_vars/all.yml"
+    edit(adopted, {"kubeops_etcd_extra_args": {"log-level": "loud"}})
+    try:
+        with node_client.requests(adopted, "w1", "a failed take-over"):
+            run = adopted.run(playbook=TAKE_OVER, log=adopted.inventory.with_name("failed.log"))
+    finally:
+        values = variables(adopted)
+        del values["kubeops_etcd_extra_args"]["log-level"]
+        path.write_text(yaml.safe_dump(values, sort_keys=False))
+    assert run.rc != 0 and "the member runs as etcd.service again" in " ".join(run.output.split()), run.tail()
+    assert adopted.sh("cp1", "systemctl is-enabled etcd; systemctl is-active etcd").split() == ["enabled", "active"]
+    adopted.kubectl("cp1", "wait --for=condition=Ready nodes --all --timeout=120s")
+    assert workloads(adopted) == before
 
 
 def test_killed_runs_lose_no_request(adopted: PlainCluster) -> None:
@@ -180,12 +217,14 @@ def test_the_cluster_is_taken_over(adopted: PlainCluster) -> None:
     with without_loss(adopted, TAKE_OVER):
         passed(adopted, TAKE_OVER)
     assert (workloads(adopted), {*members(adopted).values()}) == (pods, ids)
-    cached = {node: {**found, "clusterDNS": NAMESERVERS} for node, found in settings.items()}
+    own = {"clusterDNS": NAMESERVERS} if variables(adopted).get("kubeops_dns_cache") else {}
+    cached = {node: {**found, **own} for node, found in settings.items()}
     assert {node: kubelet_settings(adopted, node) for node in NODES} == cached
-    assert variables(adopted)["kubeops_cni"] == "calico"
-    managers = "get -n kube-system daemonset/calico-node -o jsonpath={.metadata.managedFields[*].manager}"
-    assert "kubeops" in adopted.kubectl("cp2", managers).split()
-    assert felix.items() <= felix_settings(adopted).items()
+    if felix:
+        assert variables(adopted)["kubeops_cni"] == "calico"
+        managers = "get -n kube-system daemonset/calico-node -o jsonpath={.metadata.managedFields[*].manager}"
+        assert "kubeops" in adopted.kubectl("cp1", managers).split()
+        assert felix.items() <= felix_settings(adopted).items()
     assert sorted(members(adopted)) == list(CONTROL_PLANES)
     left = "ls /etc/etcd.env /etc/kubernetes/kubelet.env /etc/kubernetes/manifests/nginx-proxy.yml"
     assert [path for node in NODES for path in adopted.sh(node, left, check=False).split()] == []
@@ -202,6 +241,7 @@ def test_what_kubespray_left_is_not_taken_for_damage(adopted: PlainCluster) -> N
     assert HEALTHY in diagnosis.output, diagnosis.tail()
 
 
+@SEVERAL_ONLY
 def test_certificates_in_kubesprays_directory_are_repaired(adopted: PlainCluster) -> None:
     adopted.sh("cp3", "cd /etc/kubernetes/ssl && rm front-proxy-client.crt sa.pub")
     repair = passed(adopted, "repair_cluster")
@@ -231,6 +271,7 @@ def test_all_certificates_are_renewed(adopted: PlainCluster) -> None:
     passed(adopted, "check_certificates")
 
 
+@SEVERAL_ONLY
 def test_the_first_control_plane_is_replaced(adopted: PlainCluster) -> None:
     before, name = members(adopted), variables(adopted)["kubeops_cluster_name"]
     with without_loss(adopted, "replace_control_plane"):
@@ -259,7 +300,7 @@ def test_the_cluster_and_etcd_are_upgraded_by_one_minor_version(adopted: PlainCl
 def test_a_snapshot_is_restored(adopted: PlainCluster, tmp_path: Path) -> None:
     passed(adopted, "backup_etcd", etcd_backup_controller_directory=str(tmp_path))
     (snapshot,) = tmp_path.glob("*.db.age")
-    adopted.kubectl("cp2", "create configmap after-the-snapshot")
+    adopted.kubectl("cp1", "create configmap after-the-snapshot")
     name = variables(adopted)["kubeops_cluster_name"]
     # A restore stops all API servers, so requests fail.
     with node_client.requests(adopted, "w1", "restore_etcd"):
@@ -270,11 +311,11 @@ def test_a_snapshot_is_restored(adopted: PlainCluster, tmp_path: Path) -> None:
 
 def test_the_cas_are_rotated(adopted: PlainCluster) -> None:
     files = f"sha256sum {PKI}/ca.crt {PKI}/etcd/ca.crt"
-    before = {*adopted.sh("cp2", files).splitlines()}
+    before = {*adopted.sh("cp1", files).splitlines()}
     name, now = variables(adopted)["kubeops_cluster_name"], f"{datetime.now(timezone.utc):%Y-%m-%dT%H:%M:%SZ}"
     with without_loss(adopted, "rotate_ca"):
         passed(adopted, "rotate_ca", kubeops_confirm=name, rotate_ca_made_before=now)
-    assert before.isdisjoint(adopted.sh("cp2", files).splitlines())
+    assert before.isdisjoint(adopted.sh("cp1", files).splitlines())
     traffic.verify(adopted, (*NODES, NEW))
 
 

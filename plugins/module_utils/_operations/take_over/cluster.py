@@ -102,7 +102,7 @@ def _plan_clients(request: Request) -> Plan:
             plan.endpoint_fix(item),
         )
         for path, item in workloads.items()
-        for place in plan.fixed_endpoints(item)
+        for place in plan.proxied_endpoints(item, request.helm_release)
         if wanted.left(f"https://{place}")
     ]
     return Plan(tuple(steps), tuple(refusals))

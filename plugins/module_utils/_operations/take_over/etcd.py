@@ -11,7 +11,8 @@ from __future__ import annotations
 
 import operator
 import tempfile
-from dataclasses import replace
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
@@ -25,7 +26,7 @@ from ..._host import static_pods
 from ..._host.runtime import cri
 from ..._host.systemd.probe import read_units
 from ..._kube import static_pod
-from ..._kubeadm import command, component, config, containers, drift, local_health, own_etcd, reconfigure
+from ..._kubeadm import command, component, config, containers, drift, kubelet_unit, local_health, own_etcd, reconfigure
 from ..._kubeadm.local_health import API_SERVER, ETCD
 from ..._pki import etcd_unit
 from ..._version.version import numbers
@@ -159,7 +160,8 @@ def _plan_member(request: Request) -> Plan:
 def _move_member(request: Request, planned: Plan) -> None:
     own = Gateway(access.url(request.address, access.CLIENT_PORT), **access.STACKED)
     for step in (candidate for candidate in planned.steps if candidate.action != model.RETIRE):
-        if not (Path(MANIFEST).exists() and local_health.healthy(ETCD)):
+        disabled = not read_units(request.runner, [ETCD])[ETCD].enabled
+        if not (disabled and Path(MANIFEST).exists() and local_health.healthy(ETCD)):
             _replace_service(request, own, step.data["text"])
     left = _unhealthy(own)
     if left:
@@ -179,27 +181,62 @@ def _unhealthy(own: Gateway, apart_from: str = "") -> list[str]:
     return clock.watch(names, operator.not_, MEMBERS_SECONDS)
 
 
+@dataclass(frozen=True)
+class _OnlyMember(component.StaticPod):
+    """Changes places with the service while the kubelet and the API server are stopped; see only_control_plane.py.
+
+    After a power cut, the playbook needs the API. So one of the two is always set to start, and etcd locks its data.
+    """
+
+    name: str = ETCD
+    alone: bool = True
+
+    def give_way(self) -> None:
+        """Return to the service."""
+        self._write({MANIFEST: None})
+
+    def _write(self, texts: Mapping[str, str | None]) -> None:
+        returns = texts[MANIFEST] is None
+        with kubelet_unit.paused(self.runner):
+            containers.stop(API_SERVER)
+            containers.stop(ETCD, component.STOP_SECONDS)
+            static_pods.stop_sandboxes([API_SERVER, ETCD])
+            if returns:
+                self._systemctl("enable")
+            super()._write(texts)
+            self._systemctl(*(["start"] if returns else ["disable", "--now"]))
+
+    def _systemctl(self, *arguments: str) -> None:
+        self.runner.run(["systemctl", *arguments, ETCD], timeout=model.SYSTEMCTL_SECONDS)
+
+
 def _replace_service(request: Request, own: Gateway, manifest: str) -> None:
     down = _unhealthy(own, request.address)
     if down:
         seen, fix = f"not healthy: {', '.join(down)}", "restore these members, then run again"
         raise Refusal("this node's etcd member cannot be stopped safely now", seen, fix, rule="etcd_quorum")
-    if read_units(request.runner, [ETCD])[ETCD].active:
-        clock.watch(lambda: leader.transfer(own), lambda _successor: True, component.LEADER_SECONDS)
-    request.systemctl("disable", "--now", ETCD)
+    only = len(_any_member(own).members()) == 1
+    if not only:
+        if read_units(request.runner, [ETCD])[ETCD].active:
+            clock.watch(lambda: leader.transfer(own), lambda _successor: True, component.LEADER_SECONDS)
+        request.systemctl("disable", "--now", ETCD)
+    pod = _OnlyMember(request.runner) if only else component.StaticPod(request.runner, ETCD, alone=True)
     try:
-        component.StaticPod(request.runner, ETCD, alone=True).replace({MANIFEST: manifest}, roll_back=False)
+        pod.replace({MANIFEST: manifest}, roll_back=False)
     except KubeopsError as error:
-        what = f"etcd did not start as a static pod; {_return_to_service(request)}"
+        what = f"etcd did not start as a static pod; {_return_to_service(request, only=only)}"
         fix = "correct kubeops_etcd_extra_args or the etcd image in the inventory, then run again"
         raise KubeopsError(what, error.seen or error.what, fix, error.details) from error
 
 
-def _return_to_service(request: Request) -> str:
+def _return_to_service(request: Request, *, only: bool) -> str:
     try:
-        static_pods.stop([ETCD], STOP_SECONDS)
-        files.remove(str(static_pods.stopped_manifest(ETCD)), backup=True)
-        request.systemctl("enable", "--now", ETCD)
+        if only:
+            _OnlyMember(request.runner).give_way()
+        else:
+            static_pods.stop([ETCD], STOP_SECONDS)
+            files.remove(str(static_pods.stopped_manifest(ETCD)), backup=True)
+            request.systemctl("enable", "--now", ETCD)
     except KubeopsError as error:
         return f"etcd.service did not start again either ({error.what})"
     return "the member runs as etcd.service again"

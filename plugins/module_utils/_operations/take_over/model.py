@@ -29,6 +29,7 @@ class Request:
 
     documents: kubeadm's configuration; empty on a worker. address: that of its API server.
     unit_files: the kubelet's unit and drop-in by path. bin_dir: where the package source installs binaries.
+    helm_release: one that the playbook moves to the new endpoint.
     """
 
     runner: Runner
@@ -38,6 +39,7 @@ class Request:
     address: str = ""
     unit_files: Mapping[str, str] = field(default_factory=dict)
     bin_dir: str = BIN_DIR
+    helm_release: str = ""
 
     @cached_property
     def manifests(self) -> Mapping[str, str]:

@@ -73,23 +73,24 @@ def reads_services_endpoint(workload: Object) -> bool:
     return any(source.get("configMapRef", {}).get("name") == SERVICES_ENDPOINT for source in sources)
 
 
-def fixed_endpoints(workload: Object) -> list[str]:
-    """The API server addresses in its pod template, as host:port."""
+def proxied_endpoints(workload: Object, helm_release: str) -> list[str]:
+    """The API server's loopback addresses in its pod template, as host:port; none if it belongs to this release."""
+    if helm_release and api_object.annotation(workload, "meta.helm.sh/release-name") == helm_release:
+        return []
     found = [
         {variable["name"]: variable.get("value") for variable in container.get("env") or ()}
         for container in api_object.containers(workload)
     ]
-    return sorted({f"{env[HOST]}:{env[PORT]}" for env in found if env.get(HOST) and env.get(PORT)})
+    return sorted({f"{env[HOST]}:{env.get(PORT)}" for env in found if re.fullmatch(_LOOPBACK, env.get(HOST) or "")})
 
 
 def endpoint_fix(workload: Object) -> str:
     """How to move it from an address that goes away. Without kube-proxy, Cilium cannot start without an address."""
     if not workload["metadata"]["name"].startswith("cilium"):
-        return f"set {HOST} and {PORT} there to an address that does not depend on one node, or remove them"
+        return f"set {HOST} there to the address of a control plane node, or remove it and {PORT}"
     return (
-        "set Cilium's k8sServiceHost to the address of a control plane node that is not the cluster's endpoint, and "
-        "after the take-over to the new endpoint, with k8sServicePort. With kubeops_cni: cilium, edit the values of "
-        f"kubeops_cilium and run create_cluster. Otherwise use the tool that installed it; a manifest has {HOST}"
+        "with the tool that manages Cilium, set k8sServiceHost to the address of a control plane node, and after the "
+        f"take-over to the new endpoint, with k8sServicePort. A manifest has {HOST} and {PORT} instead"
     )
 
 

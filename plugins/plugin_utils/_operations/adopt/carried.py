@@ -20,15 +20,12 @@ from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import some
 from ....module_utils._core.mappings import Leaves, leaves, merge, nested
 from ....module_utils._host.runtime import mirrors
-from ....module_utils._network.load_balancer.model import LOOPBACK
 from ....module_utils._version.version import numbers
 from ..._inventory.etcd_pin import etcd_pin
 from ..._inventory.live_settings import ETCD_FLAGS, EXTRA, FEATURE_GATES, KUBELET
-from ..._inventory.model import parse_endpoint
 from ..._inventory.schema import BY_NAME
 from ..create.dns import CACHE
-from . import carried_network
-from .from_kubespray import LOCAL_BALANCER
+from . import carried_endpoint, carried_network
 
 Values = Mapping[str, Any]
 
@@ -163,8 +160,10 @@ def agreed(by_host: Mapping[str, Leaves], decided: Values, variable: str, other_
 
 
 def _endpoint(seen: Seen) -> dict[str, Any]:
-    address, port = parse_endpoint(str(seen.value("kubeops_endpoint"))) or ("", 0)
-    return {} if address == LOOPBACK and port != int(seen.value("kubeops_api_port")) else dict(LOCAL_BALANCER)
+    given, port = str(seen.value("kubeops_endpoint")), int(seen.value("kubeops_api_port"))
+    wanted, published = carried_endpoint.variables(given, port, seen.own_names), seen.cluster["endpoint"]
+    left = carried_endpoint.old(published, port, wanted.get("kubeops_endpoint", given))
+    return {**wanted, **carried_endpoint.cilium(seen.given, published, left)}
 
 
 def _kubelet(seen: Seen) -> dict[str, Any]:

@@ -11,26 +11,26 @@ from typing import Any, TypedDict
 
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.finding import some
-from ....module_utils._etcd import access, quorum
+from ....module_utils._etcd import access
 from ....module_utils._kubeadm import by_hand
 from ....module_utils._network.cni import calico_kubespray
-from ....module_utils._network.load_balancer.model import LOOPBACK
+from ....module_utils._network.load_balancer import kind
 from ....module_utils._operations.take_over.model import BIN_DIR, KEPT
 from ..._inventory import adoption, extra_vars, secret_text
 from ..._inventory.cluster_nodes import cluster_nodes, node_names
 from ..._inventory.schema import BY_NAME, CONTROL_PLANE, WORKERS
 from ..._rules.installation import PACKAGES_BIN_DIR
-from ..._run import local_balancers
 from ..._run.control_plane import ControlPlanes
 from ..._run.host import Host, unique
 from ..._run.inputs import PerHost
 from ..._run.maintenance import API_SERVER, Disruption, DryRun, of_plan
 from ..._run.step import SHOWN, Steps, on_demand, procedure
 from ..._run.vault import Vault
+from ..charts import cilium
 from ..create import control_plane, kubelet_unit, kubernetes_packages, pod_network_manifest
 from ..create.cluster import manifest_source
 from ..windows.linux_only import windows_workers
-from . import carried, inventory_update, without_vault
+from . import carried, carried_endpoint, inventory_update, without_vault
 from .carried_network import Manifest
 
 ROLE = "take_over_cluster"
@@ -40,6 +40,7 @@ CONTROL_PLANE_PARTS = ("etcd_files", "etcd", "api_server")
 CLUSTER_PARTS = ("clients", "dns")
 # The take-over replaces these. Kubespray gives each node its own values.
 ETCD_CLIENT = ("etcd-servers", "etcd-cafile", "etcd-certfile", "etcd-keyfile")
+OUTAGE_SECONDS = 20
 # The variables that carried.py may read or set.
 VARIABLES = (*BY_NAME, *carried.ROLE_DEFAULTS)
 
@@ -90,9 +91,6 @@ def _request_problems(host: Host) -> Iterator[tuple[Any, str, str]]:
 def _variants(host: Host) -> Iterator[tuple[Any, str, str]]:
     keep = "keep managing it with the inventory as it is"
     yield windows_workers(host), "it has Windows workers", keep
-    few = len(host.group(CONTROL_PLANE)) < quorum.SPARE
-    yield few, "it has fewer than three control plane nodes, so the API would be down", "add them with Kubespray first"
-    yield not local_balancers.in_use(host), "kubeops_load_balancer is not local, as it is for nginx-proxy", keep
     others = [name for name in _nodes(host) if (host.node_of(name)["runtime"] or {}).get("name") != "containerd"]
     yield others, f"the container runtime of {some(others)} is not containerd", keep
     events = "etcd-servers-overrides" in (host.get("kubeops_api_server_extra_args") or {})
@@ -161,16 +159,25 @@ def decide(host: Host, *, read: PerHost) -> Decided:
     _refuse_encrypted(host, values, edits)
     shared = {name: value for name, value in values.items() if name != carried.OVERRIDES}
     port, endpoint = host.setting("kubeops_api_port"), values.get("kubeops_endpoint", host.get("kubeops_endpoint"))
-    old = unique([seen.cluster["endpoint"], f"localhost:{port}", f"{LOOPBACK}:{port}"])
+    proxied = any(host.node_of(name).get("load_balancer") == kind.STATIC_POD for name in found)
     return {
         "variables": values,
         "edits": edits,
         "facts": {name: shared if name in seen.own_overrides else values for name in found},
-        "old_endpoints": [address for address in old if address != endpoint],
-        "moves": seen.cluster["endpoint"] != endpoint,
+        "old_endpoints": carried_endpoint.old(seen.cluster["endpoint"], int(port), endpoint),
+        "moves": seen.cluster["endpoint"] != endpoint or proxied,
         "runtimes": list(seen.part("runtime")),
-        "shown": list(carried.notes(seen)),
+        "shown": [*outage(len(control_planes), len(seen.part("etcd"))), *carried.notes(seen)],
     }
+
+
+def outage(control_planes: int, services: int) -> Iterator[str]:
+    """What the clients of the API must expect. services: the etcd members that have not moved yet."""
+    if services and control_planes == 1:
+        yield (
+            "The cluster has one control plane node, so the API is down while etcd or the API server restarts: up to "
+            f"three times, for about {OUTAGE_SECONDS} s each. Pods keep running."
+        )
 
 
 def _refuse_encrypted(host: Host, values: Mapping[str, Any], edits: str) -> None:
@@ -271,6 +278,7 @@ def everything(host: Host, *, old_endpoints: Sequence[str]) -> dict[str, Any]:
         "manual": host.live.get("manual") or {},
         "accept_losses": host.accepts_losses,
         "patch_files": control_plane.patches(host),
+        "helm_release": cilium.without_cluster(host).name if cilium.from_chart(host) else "",
     }
 
 

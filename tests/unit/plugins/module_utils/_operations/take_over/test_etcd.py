@@ -61,6 +61,9 @@ class Node:
             Member(str(n), f"m{n}", (f"https://192.0.2.{n}:2380",), (), healthy=one) for n, one in enumerate(health, 1)
         ]
 
+    def members(self) -> list[Member]:
+        return self.members_with_health()
+
     def run(self) -> Any:
         request = SimpleNamespace(
             runner=None, address="192.0.2.1", manifests={"etcd": MANIFEST}, systemctl=self.systemctl
@@ -83,7 +86,7 @@ def node(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Node:
         (etcd, "BIN_DIR", str(tmp_path)),
         (etcd, "MEMBERS_SECONDS", 0),
         (etcd, "_any_member", lambda _own: found),
-        (etcd, "read_units", lambda *_given: {"etcd": SimpleNamespace(active=found.service)}),
+        (etcd, "read_units", lambda *_given: {"etcd": SimpleNamespace(active=found.service, enabled=found.service)}),
         (etcd.unmanaged, "ENVIRONMENT", str(tmp_path / "etcd.env")),
         (etcd.etcd_unit, "find", lambda: flags),
         (etcd.leader, "transfer", lambda _own: found.change("transfer")),

@@ -58,7 +58,22 @@ def test_where_a_workload_finds_the_api_server() -> None:
         containers=[{"env": [{"name": plan.HOST, "value": "localhost"}, {"name": plan.PORT, "value": "1"}]}]
     )
     assert [plan.reads_services_endpoint(one) for one in (calico, fixed)] == [True, False]
-    assert [plan.fixed_endpoints(one) for one in (calico, fixed)] == [[], ["localhost:1"]]
+    assert [plan.proxied_endpoints(item, "") for item in (calico, fixed)] == [[], ["localhost:1"]]
+
+
+@pytest.mark.parametrize(
+    ("host", "release", "expected"),
+    [
+        ("127.0.0.1", "", ["127.0.0.1:6443"]),
+        ("localhost", "other", ["localhost:6443"]),
+        ("localhost", "cilium", []),
+        ("10.8.0.2", "", []),
+    ],
+)
+def test_only_loopback_goes_away_for_workloads_that_nobody_moves(host, release, expected):
+    agents = workload(containers=[{"env": [{"name": plan.HOST, "value": host}, {"name": plan.PORT, "value": "6443"}]}])
+    agents["metadata"] = {"annotations": {"meta.helm.sh/release-name": "cilium"}}
+    assert plan.proxied_endpoints(agents, release) == expected
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,47 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The control plane endpoint after a take-over, and the variables for it (pure).
+
+Without loadbalancer_apiserver, Kubespray's endpoint is the first control plane node, and nodes use nginx-proxy
+(kube_apiserver_global_endpoint in its role kubespray_defaults).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from typing import Any
+
+from ....module_utils._core.ip import bracket
+from ....module_utils._core.mappings import without
+from ....module_utils._network.load_balancer.model import LOOPBACK
+from ..._inventory.model import parse_endpoint
+from ..charts.cilium_values import ENDPOINT, VARIABLE
+from .from_kubespray import LOCAL_BALANCER
+
+LOCAL_HOSTS = ("localhost", LOOPBACK)
+# Kubespray's k8sServiceHost before 2.30. The chart then takes the endpoint from the ConfigMap cluster-info.
+AUTOMATIC = "auto"
+
+
+def variables(endpoint: str, api_port: int, control_planes: Collection[str]) -> dict[str, Any]:
+    """A load balancer stays. A single node's API server is replaced. control_planes: their names and addresses."""
+    address, port = parse_endpoint(endpoint) or ("", 0)
+    single = address in (*LOCAL_HOSTS, *control_planes) and port == api_port
+    return dict(LOCAL_BALANCER) if single else {}
+
+
+def old(published: str, api_port: int, endpoint: str) -> list[str]:
+    """The endpoints that clients leave. published: the one in kubeadm's configuration."""
+    known = dict.fromkeys([published, *(f"{name}:{api_port}" for name in LOCAL_HOSTS)])
+    return [place for place in known if place != endpoint]
+
+
+def cilium(given: Mapping[str, Any], published: str, left: Collection[str]) -> dict[str, Any]:
+    """Without an address of its own, an adopted Cilium uses kubeops_endpoint, or the Service beside kube-proxy."""
+    entry = given.get(VARIABLE) or {}
+    host, port = ((entry.get("values") or {}).get(key) for key in ENDPOINT)
+    used = published if host == AUTOMATIC else f"{bracket(str(host))}:{port}"
+    if given.get("kubeops_cni") != "cilium" or used not in left:
+        return {}
+    return {VARIABLE: without(entry, [("values", key) for key in ENDPOINT])}
