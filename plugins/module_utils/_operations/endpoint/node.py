@@ -57,17 +57,17 @@ def _why_not_reached(wanted: plan.Wanted) -> str:
 def act(runner: Runner, planned: Plan, wanted: plan.Wanted) -> None:
     """Change one file after the other, and restart what reads it."""
     for step in planned.steps:
-        name = step.data.get("name", plan.KUBELET)
+        name, url = step.data.get("name", plan.KUBELET), step.data.get("url", wanted.url)
         if name == plan.KUBELET:
-            kubelet_server.move(runner, wanted.url)
+            kubelet_server.move(runner, url)
         elif name in COMPONENTS:
-            component.StaticPod(runner, COMPONENTS[name]).replace({_path(name): _moved(name, wanted)})
+            component.StaticPod(runner, COMPONENTS[name]).replace({_path(name): _moved(name, url)})
         else:
-            files.write_atomic(_path(name), _moved(name, wanted), mode=0o600, backup=True)
+            files.write_atomic(_path(name), _moved(name, url), mode=0o600, backup=True)
 
 
-def _moved(name: str, wanted: plan.Wanted) -> str:
-    return kubeconfig.with_server(files.read_text(_path(name)) or "", wanted.url)
+def _moved(name: str, url: str) -> str:
+    return kubeconfig.with_server(files.read_text(_path(name)) or "", url)
 
 
 def _path(name: str) -> str:

@@ -140,17 +140,23 @@ def node(wanted: Wanted, seen: Node) -> Plan:
     strange = {name: server for name, server in seen.servers.items() if _strange(wanted, seen, server)}
     if strange:
         return Plan(refusals=(_not_named(strange),))
-    moved = [name for name, server in seen.servers.items() if _moves(wanted, seen, name, server)]
+    targets = {name: _target(wanted, seen, name) for name in seen.servers}
+    moved = {name: url for name, url in targets.items() if url != seen.servers[name]}
     steps = [
-        Step(KUBECONFIG, f"{paths.KUBERNETES}/{name}.conf", f"it points to {seen.servers[name]}", {"name": name})
-        for name in moved
+        Step(
+            KUBECONFIG,
+            f"{paths.KUBERNETES}/{name}.conf",
+            f"it points to {seen.servers[name]}",
+            {"name": name, "url": url},
+        )
+        for name, url in moved.items()
     ]
     if seen.kubelet_behind and KUBELET not in moved and seen.servers.get(KUBELET) == wanted.url:
         steps.append(Step(RESTART, KUBELET, "it still uses the old endpoint"))
     return Plan(
         tuple(steps),
         before={name: seen.servers[name] for name in moved},
-        after=dict.fromkeys(moved, wanted.url),
+        after=moved,
     )
 
 
@@ -182,8 +188,17 @@ def cluster(wanted: Wanted, seen: Cluster) -> Plan:
     )
 
 
-def _moves(wanted: Wanted, seen: Node, name: str, server: str) -> bool:
-    return wanted.left(server) and not (name in OF_THE_NODE and server == seen.own_url)
+def _target(wanted: Wanted, seen: Node, name: str) -> str:
+    """A component stays with its node's API server, because during an upgrade the others may be older.
+
+    Up to 2.30, Kubespray names that server by its loopback address (kubeadm-fix-apiserver.yml).
+    """
+    server = seen.servers[name]
+    if not wanted.left(server):
+        return server
+    same_port = bool(seen.own_url) and urlsplit(server).port == urlsplit(seen.own_url).port
+    own = server == seen.own_url or (_is_loopback(server) and same_port)
+    return seen.own_url if name in OF_THE_NODE and own else wanted.url
 
 
 def _strange(wanted: Wanted, seen: Node, server: str) -> bool:

@@ -123,3 +123,13 @@ def test_the_old_name_leaves_the_configuration_with_the_old_endpoint() -> None:
     (step,) = plan.cluster(Wanted(NEW, names=("api.example.com",)), DONE).steps
     assert "api.example.com" in step.data["text"]
     assert "192.0.2.11" not in step.data["text"]
+
+
+@pytest.mark.parametrize(
+    ("own", "kubelet"), [(OWN, OWN), ("", "https://127.0.0.1:8443")], ids=["control plane", "worker"]
+)
+def test_a_component_at_the_loopback_address_stays_with_its_own_api_server(own, kubelet):
+    wanted, loopback = Wanted("127.0.0.1:8443", ("127.0.0.1:6443",)), "https://127.0.0.1:6443"
+    planned = plan.node(wanted, Node({"admin": loopback, "kubelet": loopback}, own))
+    assert {step.data["name"]: step.data["url"] for step in planned.steps} == {"admin": wanted.url, "kubelet": kubelet}
+    assert not plan.node(wanted, Node(planned.after, own)).changed
