@@ -27,6 +27,7 @@ from ..plugin_utils._operations.adopt import (
     from_kubespray,
     inventory_files,
     live_cluster,
+    logins,
     node_flags,
     node_kubelets,
     node_runtimes,
@@ -86,14 +87,16 @@ class ActionModule(ActionBase):
         reader = kubespray_variables.Reader(self._templar, variables, vault)
         if options["source"] == "inventory":
             return self._write({**result, "control_plane": ""}, dest, lambda: translated(variables, reader))
-        hosts = variables["ansible_play_hosts"]
+        # Another host, such as one for the virtual address, may lead to a control plane node, too.
+        listed = kubespray.control_planes(variables["groups"])
+        hosts = sorted(variables["ansible_play_hosts"], key=lambda name: name not in listed)
         everybody = {**variables, "groups": {**variables["groups"], CONTROL_PLANE: hosts}}
         nodes = ControlPlanes(self, everybody)
         host, answer = nodes.run(MODULE, {"dest": options["dest"]})
         if answer.get("failed"):
             why = {} if host else _nobody(answer["seen"], self._for_repair(nodes, dest, variables, vault))
             return several_lines.shown({**result, **answer, **why})
-        theirs = {name: reader.of_host(name) for name in kubespray.control_planes(variables["groups"])}
+        theirs = {name: reader.of_host(name) for name in listed}
         cilium = cilium_release.observe(nodes) if answer["network"] == "cilium" else None
         return self._write(
             {**result, "control_plane": host}, dest, lambda: self._files(answer, host, variables, theirs, vault, cilium)
@@ -161,13 +164,14 @@ class ActionModule(ActionBase):
             for name in hostvars
             for text in vault.texts(name, _settings(observed.raw(variables["hostvars"], name)))
         }
-        login = self._connection_variables(hostvars[host])
-        skipped = [name for name in login if any(alias in vault for alias in _names(name))]
-        copied = {name: value for name, value in login.items() if name not in skipped}
-        return inventory_files.texts(without_vault.cleaned(found, secrets, skipped), copied)
+        by_address = {own_address(values): values for values in (*hostvars.values(), hostvars[host])}
+        given = {node: self._connection_variables(by_address[address]) for node, address in reached.items()}
+        skipped = {name for login in given.values() for name in login if any(alias in vault for alias in _names(name))}
+        found, shared = logins.added(found, given, skipped)
+        return inventory_files.texts(without_vault.cleaned(found, secrets, skipped), shared)
 
     def _connection_variables(self, variables: Mapping[str, Any]) -> dict[str, Any]:
-        """Variables of the host that answered, and what the command line said instead."""
+        """Variables of a host, and what the command line said instead."""
         options = {name: context.CLIARGS.get(option) for name, option in GIVEN.items()}
         become = {"ansible_become": True} if self._task.become else {}
         given = {name: variables[alias] for name in CONNECTION for alias in _names(name) if alias in variables}
