@@ -161,9 +161,9 @@ def agreed(by_host: Mapping[str, Leaves], decided: Values, variable: str, other_
 
 def _endpoint(seen: Seen) -> dict[str, Any]:
     given, port = str(seen.value("kubeops_endpoint")), int(seen.value("kubeops_api_port"))
-    wanted, published = carried_endpoint.variables(given, port, seen.own_names), seen.cluster["endpoint"]
-    left = carried_endpoint.old(published, port, wanted.get("kubeops_endpoint", given))
-    return {**wanted, **carried_endpoint.cilium(seen.given, published, left)}
+    wanted = carried_endpoint.variables(given, port, seen.own_names)
+    endpoint = wanted.get("kubeops_endpoint", given)
+    return {**wanted, **carried_endpoint.cilium(seen.given, seen.cluster["endpoint"], port, endpoint)}
 
 
 def _kubelet(seen: Seen) -> dict[str, Any]:

@@ -13,7 +13,7 @@ from collections.abc import Collection, Mapping
 from typing import Any
 
 from ....module_utils._core.ip import bracket
-from ....module_utils._core.mappings import without
+from ....module_utils._core.mappings import merge, without
 from ....module_utils._network.load_balancer.model import LOOPBACK
 from ..._inventory.model import parse_endpoint
 from ..charts.cilium_values import ENDPOINT, VARIABLE
@@ -37,11 +37,13 @@ def old(published: str, api_port: int, endpoint: str) -> list[str]:
     return [place for place in known if place != endpoint]
 
 
-def cilium(given: Mapping[str, Any], published: str, left: Collection[str]) -> dict[str, Any]:
-    """Without an address of its own, an adopted Cilium uses kubeops_endpoint, or the Service beside kube-proxy."""
+def cilium(given: Mapping[str, Any], published: str, api_port: int, endpoint: str) -> dict[str, Any]:
+    """An adopted Cilium follows. Without kube-proxy, it gets kubeops_endpoint if it has no address of its own."""
     entry = given.get(VARIABLE) or {}
     host, port = ((entry.get("values") or {}).get(key) for key in ENDPOINT)
     used = published if host == AUTOMATIC else f"{bracket(str(host))}:{port}"
-    if given.get("kubeops_cni") != "cilium" or used not in left:
+    if given.get("kubeops_cni") != "cilium" or used not in old(published, api_port, endpoint):
         return {}
+    if "kube-proxy" in given.get("kubeops_addons", ["kube-proxy"]):
+        return {VARIABLE: merge(entry, {"values": dict(zip(ENDPOINT, map(str, parse_endpoint(endpoint) or ())))})}
     return {VARIABLE: without(entry, [("values", key) for key in ENDPOINT])}

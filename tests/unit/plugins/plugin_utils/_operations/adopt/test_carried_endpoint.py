@@ -42,6 +42,14 @@ def test_a_load_balancer_is_not_among_the_old_endpoints():
 )
 def test_cilium_loses_only_an_address_that_the_cluster_leaves(cni, host, endpoint, follows):
     values = {"k8sServiceHost": host, "k8sServicePort": "6443", "MTU": 1400}
-    given = {"kubeops_cni": cni, "kubeops_cilium": {"version": "1.20.6", "values": values}}
-    found = carried_endpoint.cilium(given, PUBLISHED, carried_endpoint.old(PUBLISHED, 6443, endpoint))
+    given = {"kubeops_cni": cni, "kubeops_addons": [], "kubeops_cilium": {"version": "1.20.6", "values": values}}
+    found = carried_endpoint.cilium(given, PUBLISHED, 6443, endpoint)
     assert found == ({"kubeops_cilium": {"version": "1.20.6", "values": {"MTU": 1400}}} if follows else {})
+
+
+def test_beside_kube_proxy_cilium_gets_the_new_address():
+    values = {"k8sServiceHost": "localhost", "k8sServicePort": "6443"}
+    given = {"kubeops_cni": "cilium", "kubeops_addons": ["kube-proxy"], "kubeops_cilium": {"values": values}}
+    found = carried_endpoint.cilium(given, PUBLISHED, 6443, "127.0.0.1:8443")
+    assert found == {"kubeops_cilium": {"values": {"k8sServiceHost": "127.0.0.1", "k8sServicePort": "8443"}}}
+    assert carried_endpoint.cilium({**given, **found}, PUBLISHED, 6443, "127.0.0.1:8443") == {}
