@@ -13,7 +13,7 @@ from ....module_utils._core.finding import ERROR, WARNING, Finding, shown, some
 from ....module_utils._core.forms import bare_host, is_dns_name
 from ....module_utils._core.ip import as_address
 from ....module_utils._core.paths import ETCD_DATA
-from ..._inventory.groups import ETCD_BESIDE, meant_group, names_kubernetes, translation, without_role
+from ..._inventory.groups import meant_group, names_kubernetes, translation, without_role
 from ..._inventory.model import Inventory, Surroundings
 from ..._inventory.schema import CONTROL_PLANE, GROUPS, WORKERS
 from ..._inventory.suggestions import as_yaml
@@ -153,22 +153,6 @@ def idle_groups(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
         )
 
 
-def etcd_beside_kubeadm(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
-    """An external etcd member may run on a control plane node, but not in the data directory of stacked etcd."""
-    hosts = [host for host in inventory.control_planes if host in inventory.group("etcd")]
-    taken = [host for host in hosts if inventory.variables.get(host, {}).get("etcd_data_dir", ETCD_DATA) == ETCD_DATA]
-    if taken:
-        yield Finding(
-            "groups.etcd_beside_kubeadm",
-            ERROR,
-            f"these hosts are in both groups, but kubeadm reserves their etcd_data_dir, {ETCD_DATA}, for stacked etcd",
-            f"empty the group etcd to use stacked etcd, or write etcd_data_dir: {ETCD_BESIDE}",
-            hosts=tuple(taken),
-            variable="group",
-            value="control_plane, etcd",
-        )
-
-
 def etcd_data_dir(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     """etcd and the modules that restore it have different working directories."""
     for host in inventory.group("etcd"):
@@ -281,7 +265,6 @@ RULES = (
     both_roles,
     even_control_planes,
     even_etcd,
-    etcd_beside_kubeadm,
     etcd_data_dir,
     idle_groups,
     node_addresses,

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The preflight rule about the version of the etcd that the group etcd gets (pure)."""
+"""The preflight rules about the version and the data directory of the group etcd (pure)."""
 
 from __future__ import annotations
 
@@ -9,10 +9,13 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from ....module_utils._core.finding import ERROR, Finding
+from ....module_utils._core.paths import ETCD_DATA
+from ....module_utils._kubeadm.made_with import EXTERNAL
 from ....module_utils._kubeadm.state import COMPLETE
 from ....module_utils._operations.etcd_instance import versions
 from ....module_utils._version.etcd import shown
 from ....module_utils._version.releases import oldest_external_etcd
+from ..._inventory.groups import ETCD_BESIDE
 from ..inventory.rules_version import wanted
 from .model import ETCD, Observed, Thresholds, section
 
@@ -90,4 +93,28 @@ def _manifest(observed: Observed, path: str) -> Mapping[str, Any]:
     return found if isinstance(found, Mapping) else {}
 
 
-RULES = (version,)
+def beside_kubeadm(observed: Observed, __: Thresholds) -> Iterator[Finding]:
+    """Data in the directory of stacked etcd makes a new node look set up. A node that was taken over has it there."""
+    inventory = observed.inventory
+    taken = [
+        host
+        for host in inventory.control_planes
+        if host in inventory.group(ETCD)
+        and host in observed.facts
+        and inventory.variables.get(host, {}).get("etcd_data_dir", ETCD_DATA) == ETCD_DATA
+        and section(observed.kubernetes(host), "made_with").get("etcd") != EXTERNAL
+        and not (observed.cluster_exists and section(observed.kubernetes(host), "markers").get("etcd_service"))
+    ]
+    if taken:
+        yield Finding(
+            "groups.etcd_beside_kubeadm",
+            ERROR,
+            f"these hosts are in both groups, but kubeadm reserves their etcd_data_dir, {ETCD_DATA}, for stacked etcd",
+            f"empty the group etcd to use stacked etcd, or write etcd_data_dir: {ETCD_BESIDE}",
+            hosts=tuple(taken),
+            variable="group",
+            value="control_plane, etcd",
+        )
+
+
+RULES = (version, beside_kubeadm)

@@ -277,14 +277,6 @@ def test_external_members_of_an_even_number() -> None:
     assert ("groups.even_control_planes", "warning") not in rules
 
 
-@pytest.mark.parametrize(("directory", "refused"), [(None, True), ("/var/lib/etcd", True), ("/srv/etcd", False)])
-def test_etcd_of_its_own_beside_kubeadm(directory: str | None, refused: bool) -> None:
-    own = {"etcd_data_dir": directory} if directory else {}
-    given = inventory(1, 1, **own)
-    rules = found(Inventory({**given.groups, "etcd": ["cp1"]}, given.variables))
-    assert (("groups.etcd_beside_kubeadm", "error") in rules) is refused
-
-
 @pytest.mark.parametrize("directory", [None, "", "data/etcd", "~/etcd"])
 def test_only_external_etcd_needs_an_absolute_data_directory(directory: str | None) -> None:
     given, refusal = inventory(1, 1, etcd_data_dir=directory), ("variables.file_relative", "error")

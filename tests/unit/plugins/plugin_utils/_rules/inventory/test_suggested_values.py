@@ -62,7 +62,6 @@ CASES: list[tuple[str, dict[str, Any]]] = [
     ("hosts.invalid_address", {"w1": {"kubeops_node_ip": "192.0.2.21/24"}}),
     ("hosts.invalid_name", {"w1": {"kubeops_node_name": "Worker_1"}}),
     ("hosts.invalid_name", {"w1": {"kubeops_node_name": "_007"}}),
-    ("groups.etcd_beside_kubeadm", {"groups": {"etcd": ["cp1", "cp2", "cp3"]}}),
     ("groups.unknown", {"groups": {"minions": ["x1"]}}),
     ("groups.unknown", {"groups": {"minions": ["x1"], "gpu": ["x2"]}, "kubeops_groups": {"workers": "gpu"}}),
     ("variables.type", {"kubeops_swap": False}),

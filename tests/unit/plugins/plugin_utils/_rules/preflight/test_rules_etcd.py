@@ -82,3 +82,25 @@ def test_a_join_passes_and_a_rebuild_does_not(empty: list[str], passes: bool) ->
     for host in empty:
         given["facts"][host]["kubernetes"]["state"] = "absent"
     assert (not refused(given)) == passes
+
+
+@pytest.mark.parametrize(
+    ("directory", "running", "is_refused"),
+    [
+        (None, "", True),
+        ("/var/lib/etcd", "", True),
+        ("/var/lib/etcd-service", "", False),
+        (None, "on the control planes", True),
+        (None, "external", False),
+    ],
+)
+def test_only_a_running_external_etcd_may_have_kubeadms_directory(
+    directory: str | None, running: str, is_refused: bool
+) -> None:
+    given = play(**({"etcd_data_dir": directory} if directory else {}))
+    given["inventory"] = replace(given["inventory"], groups={**given["inventory"].groups, "etcd": ["cp1", "w1"]})
+    if running:
+        complete(given)
+        given["facts"]["cp1"]["kubernetes"]["made_with"] = {"etcd": running}
+    found = [finding for finding in rules.check(Observed(**given), LIMITS) if finding.rule.endswith("beside_kubeadm")]
+    assert [finding.hosts for finding in found] == ([("cp1",)] if is_refused else [])
