@@ -7,6 +7,7 @@ The values are a selection from a cluster that Kubespray 2.31.0 created, with ot
 from __future__ import annotations
 
 import json
+from collections.abc import Sequence
 from typing import Any
 
 import yaml
@@ -14,6 +15,8 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._host.runtime impo
 from ansible_collections.kubeops.cluster.plugins.module_utils._network.cni.calico_settings import Live
 
 ADDRESSES = {"cp0": "10.8.0.2", "cp1": "10.8.0.3", "cp2": "10.8.0.4", "w3": "10.9.0.5"}
+# With a host that is no node.
+MACHINES = {**ADDRESSES, "e4": "10.9.0.6"}
 CONTROL_PLANES = ("cp0", "cp1", "cp2")
 RUNTIME, IMAGES = "io.containerd.cri.v1.runtime", "io.containerd.cri.v1.images"
 PKI = "/etc/ssl/etcd/ssl"
@@ -65,7 +68,7 @@ VARIABLES: dict[str, Any] = {
 
 def kubelet(host: str, **fields: Any) -> dict[str, Any]:
     config = {
-        "apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration", "address": ADDRESSES[host],
+        "apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration", "address": MACHINES[host],
         "cgroupDriver": "systemd", "clusterDNS": ["169.254.25.10"], "clusterDomain": "cluster.local", "maxPods": 110,
         "failSwapOn": True, "protectKernelDefaults": True, "resolvConf": "/etc/resolv.conf", "kubeReserved": RESERVED,
         "authorization": {"mode": "Webhook"}, **fields,
@@ -102,7 +105,7 @@ def calico(mtu: int = 0) -> Live:
 
 
 def etcd_flags(host: str) -> dict[str, str]:
-    address = ADDRESSES[host]
+    address = MACHINES[host]
     return {
         "name": f"etcd-{host}", "data-dir": "/var/lib/etcd", "advertise-client-urls": f"https://{address}:2379",
         "initial-advertise-peer-urls": f"https://{address}:2380", "trusted-ca-file": f"{PKI}/ca.pem",
@@ -111,17 +114,26 @@ def etcd_flags(host: str) -> dict[str, str]:
     }  # fmt: skip
 
 
-def members() -> list[dict[str, Any]]:
+def members(hosts: Sequence[str] = CONTROL_PLANES) -> list[dict[str, Any]]:
     return [
         {
             "id": "1",
             "name": f"etcd-{name}",
-            "peer_urls": [url.replace("2379", "2380")],
-            "client_urls": [url],
+            "peer_urls": [f"https://{MACHINES[name]}:2380"],
+            "client_urls": [f"https://{MACHINES[name]}:2379"],
             "healthy": True,
         }
-        for name, url in zip(CONTROL_PLANES, ENDPOINTS)
+        for name in hosts
     ]
+
+
+def service(host: str, hosts: Sequence[str] = CONTROL_PLANES) -> dict[str, Any]:
+    """The member on one of these hosts."""
+    client = {"ca_file": f"{PKI}/ca.pem", "cert_file": f"{PKI}/admin.pem", "key_file": f"{PKI}/admin-key.pem"}
+    return {
+        "flags": etcd_flags(host), "version": "3.5.29", "client": client, "interrupted": False,
+        "members": members(hosts), "names": ["localhost", "etcd.kube-system", *hosts, MACHINES[host]],
+    }  # fmt: skip
 
 
 def found(host: str) -> dict[str, Any]:
@@ -133,13 +145,8 @@ def found(host: str) -> dict[str, Any]:
     node = {"kubespray": True, "kubelet": kubelet(host), "runtime": runtime, "patches": False, "timer": False}
     if host not in CONTROL_PLANES:
         return node
-    client = {"ca_file": f"{PKI}/ca.pem", "cert_file": f"{PKI}/admin.pem", "key_file": f"{PKI}/admin-key.pem"}
-    etcd = {
-        "flags": etcd_flags(host), "version": "3.5.29", "client": client, "interrupted": False, "members": members(),
-        "names": ["localhost", "etcd.kube-system", *CONTROL_PLANES, ADDRESSES[host]],
-    }  # fmt: skip
     cluster = {
         "endpoint": VARIABLES["kubeops_endpoint"], "nodes": list(ADDRESSES), "etcd_tag": "3.6.5-0",
         "calico_uses_etcd": False, "coredns": {"stays": ""}, "calico": None, "dns_cache": None,
     }  # fmt: skip
-    return {**node, "etcd": etcd, "stacked": False, "cluster": cluster}
+    return {**node, "etcd": service(host), "stacked": False, "cluster": cluster}

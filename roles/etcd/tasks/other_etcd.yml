@@ -16,7 +16,8 @@
     quiet: true
     fail_msg: >-
       Refused by rule etcd_of_others: this host has an externally managed etcd, which this run would replace. Seen: {{
-      __etcd_other_unit.stdout }} was not installed by this collection. Fix: if another tool created the cluster, remove
-      its hosts from the etcd group and describe its etcd in kubeops_external_etcd; if that etcd is no longer needed,
-      remove the file.
+      __etcd_other_unit.stdout }} was not installed by this collection. Fix: if take_over_cluster was interrupted, run
+      it again; if another tool manages the cluster, remove its hosts from the etcd group and describe its etcd in
+      kubeops_external_etcd; if that etcd is no longer needed, remove the file.
+  when: not __etcd_taken_over | default(false)
   any_errors_fatal: true

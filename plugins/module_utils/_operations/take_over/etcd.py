@@ -30,6 +30,7 @@ from ..._kubeadm import command, component, config, containers, drift, kubelet_u
 from ..._kubeadm.local_health import API_SERVER, ETCD
 from ..._pki import etcd_unit
 from ..._version.version import numbers
+from ..etcd_instance.unit import UNIT as ROLE_UNIT
 from . import model, plan
 from .model import BIN_DIR, Part, Request
 
@@ -50,7 +51,7 @@ STOP_SECONDS = 120.0
 
 def observe(runner: Runner) -> dict[str, Any] | None:
     """The service and the cluster's members; None without the service."""
-    flags, member = _settings(), unmanaged.from_environment(files.read_text(unmanaged.ENVIRONMENT) or "")
+    flags, member = settings(), unmanaged.from_environment(files.read_text(unmanaged.ENVIRONMENT) or "")
     if not flags or member is None:
         return None
     unit, client = read_units(runner, [ETCD])[ETCD], Gateway(member.client_url, **member.client)
@@ -65,8 +66,15 @@ def observe(runner: Runner) -> dict[str, Any] | None:
     }
 
 
-def _settings() -> dict[str, str]:
-    found = etcd_unit.find() if Path(UNIT).exists() and Path(unmanaged.ENVIRONMENT).exists() else None
+def is_managed() -> bool:
+    """Whether the unit is that of the role etcd."""
+    return (files.read_text(UNIT) or "").startswith(ROLE_UNIT.partition("\n")[0])
+
+
+def settings() -> dict[str, str]:
+    """The flags of Kubespray's service; none once it has been replaced."""
+    theirs = Path(UNIT).exists() and Path(unmanaged.ENVIRONMENT).exists() and not is_managed()
+    found = etcd_unit.find() if theirs else None
     return dict(found.flags) if found else {}
 
 
@@ -77,26 +85,27 @@ def _version(runner: Runner) -> str:
 
 def _any_member(own: Gateway) -> Gateway:
     urls = [own.url, *own_etcd.api_server().argument("etcd-servers").split(",")]
-    return first_answer([replace(own, url=url) for url in dict.fromkeys(urls)])[0]
+    return first_answer([replace(own, url=url) for url in dict.fromkeys(urls) if url])[0]
 
 
-def _ca_key(flags: dict[str, str]) -> str:
+def ca_key(flags: dict[str, str]) -> str:
+    """Where Kubespray has the CA's key."""
     return f"{flags.get('trusted-ca-file', '').removesuffix('.pem')}-key.pem"
 
 
 def _plan_files(request: Request) -> Plan:
     """Everything that the static pod needs, so that a member stops only when its successor can start."""
-    flags = _settings()
-    if not flags or Path(MANIFEST).exists():
+    flags = settings()
+    if not flags or Path(MANIFEST).exists() or request.external_etcd:
         return Plan()
     pod = static_pod.parse(request.manifests[ETCD])
     refusals = [
         *plan.etcd_refusals(flags, request.address),
         *plan.version_refusals(_version(request.runner), pod.version),
     ]
-    if not Path(_ca_key(flags)).exists():
+    if not Path(ca_key(flags)).exists():
         fix = "copy it from the first host of Kubespray's group etcd"
-        refusals.append(Refused("take_over.etcd_ca", f"etcd's CA key {_ca_key(flags)} is missing", "", fix))
+        refusals.append(Refused("take_over.etcd_ca", f"etcd's CA key {ca_key(flags)} is missing", "", fix))
     if Path(pod.argument("data-dir")).resolve() != Path(flags.get("data-dir", "")).resolve():
         evidence = f"etcd's data is in {flags.get('data-dir')}, but the static pod would use {pod.argument('data-dir')}"
         fix = "correct ClusterConfiguration.etcd.local.dataDir"
@@ -125,10 +134,10 @@ def _prepare_files(request: Request, planned: Plan) -> None:
 
 def _issue(request: Request) -> None:
     """In a directory on tmpfs, because kubeadm fails on a key without its certificate."""
-    flags = _settings()
+    flags = settings()
     with tempfile.TemporaryDirectory(dir=paths.RUN) as scratch:
         Path(scratch, ETCD).mkdir()
-        for name, source in (("ca.crt", flags["trusted-ca-file"]), ("ca.key", _ca_key(flags))):
+        for name, source in (("ca.crt", flags["trusted-ca-file"]), ("ca.key", ca_key(flags))):
             files.write_atomic(f"{scratch}/etcd/{name}", Path(source).read_bytes(), mode=0o600)
         elsewhere = {"ClusterConfiguration": {"certificatesDir": scratch}}
         documents = [mappings.merge(document, elsewhere.get(document["kind"], {})) for document in request.documents]
@@ -145,16 +154,16 @@ def _issue(request: Request) -> None:
 
 def _plan_member(request: Request) -> Plan:
     """Restores and tests of snapshots prefer binaries on the node to those in the image, which upgrades replace."""
-    if not Path(unmanaged.ENVIRONMENT).exists():
+    if not Path(unmanaged.ENVIRONMENT).exists() or request.external_etcd:
         return Plan()
-    flags = _settings()
+    flags = settings()
     others = (f"{BIN_DIR}/etcd", f"{BIN_DIR}/etcdutl", unmanaged.ENVIRONMENT)
     if not flags:
         return Plan(model.retirement(*others))
     text = initial_flags.settled(request.manifests[ETCD])
     step = Step("replace", "etcd.service", "the member continues as kubeadm's static pod", {"text": text})
     diff = named_diff(MANIFEST, files.read_text(MANIFEST) or "", text)
-    return Plan((step, *model.retirement(_ca_key(flags), UNIT, *others)), diffs=(diff,))
+    return Plan((step, *model.retirement(ca_key(flags), UNIT, *others)), diffs=(diff,))
 
 
 def _move_member(request: Request, planned: Plan) -> None:
@@ -243,15 +252,18 @@ def _return_to_service(request: Request, *, only: bool) -> str:
 
 
 def _plan_api_server(request: Request) -> Plan:
-    if static_pod.uses_local_etcd(own_etcd.api_server()):
+    live, external = own_etcd.api_server(), request.external_etcd
+    if live.argument("etcd-certfile") == external["certFile"] if external else static_pod.uses_local_etcd(live):
         return Plan()
     path, text = str(static_pods.manifest(API_SERVER)), request.manifests[API_SERVER]
-    step = Step(drift.MANIFEST, path, "the API server uses its node's etcd, with kubeadm's certificate", {"text": text})
+    uses = "a new client certificate for etcd" if external else "its node's etcd, with kubeadm's certificate"
+    step = Step(drift.MANIFEST, path, f"the API server uses {uses}", {"text": text})
     return Plan((step,), diffs=(named_diff(path, files.read_text(path) or "", text),))
 
 
 def _move_api_server(request: Request, planned: Plan) -> None:
-    component.StaticPod(request.runner, ETCD, alone=True).require_healthy()
+    if not request.external_etcd:
+        component.StaticPod(request.runner, ETCD, alone=True).require_healthy()
     for step in planned.steps:
         model.keep(step.target)
         component.StaticPod(request.runner, API_SERVER).replace({step.target: step.data["text"]})

@@ -46,6 +46,11 @@ class Request:
         """The static pods as create_cluster would write them."""
         return generate.without_api(self.runner, self.documents).manifests
 
+    @property
+    def external_etcd(self) -> Mapping[str, str]:
+        """kubeadm's settings for the group etcd; empty if the members become static pods."""
+        return next((document["etcd"].get("external") or {} for document in self.documents if "etcd" in document), {})
+
     def systemctl(self, *arguments: str) -> None:
         """Run systemctl."""
         self.runner.run(["systemctl", *arguments], timeout=SYSTEMCTL_SECONDS)

@@ -34,6 +34,7 @@ SYSCTLS, DRIVER = "node_prep_sysctls_extra", "kubeops_cgroup_driver"
 SERVING = "kubeops_kubelet_serving_certificates"
 # The defaults of the role variables that are read or set here.
 ROLE_DEFAULTS: Values = {OVERRIDES: {}, SYSCTLS: {}, "container_runtime_sandbox_image": ""}
+ETCD_VARIABLES = ("etcd_version", "etcd_data_dir", "etcd_settings")
 
 # pkg/kubelet/apis/config/v1beta1/defaults.go and cmd/kubeadm/app/componentconfigs/kubelet.go. Leaving these out lets a
 # hardening profile change them.

@@ -103,6 +103,32 @@ def update(directory: str, values: Mapping[str, Any], edits: str, overridden: Co
     return Plan((step,), diffs=(named_diff(str(path), old, new),))
 
 
+def group_text(group: str, hosts: Mapping[str, Any]) -> str:
+    """A group at the top level of an inventory, where it adds to any other definition of that group."""
+    return inventory_files.dump({group: {"hosts": hosts}})
+
+
+def add_group(source: str, group: str, hosts: Mapping[str, Any], *, check: bool) -> Plan:
+    """Append hosts and their variables to the inventory file. Raises Refusal if the user has to do that."""
+    if not hosts:
+        return Plan()
+    path, lines = Path(source).resolve(), group_text(group, hosts)
+    old = (files.read_text(str(path)) or "") if path.suffix in (".yml", ".yaml") else ""
+    new = f"{old.rstrip()}\n\n{HEADING}\n{lines}"
+    try:
+        _require_effect(path, [])
+        if list(_entries(new, new.splitlines())) != [*_entries(old, old.splitlines()), group]:
+            raise ValueError(f"it has the group {group} already")
+    except ValueError as error:
+        what = f"the take-over needs the group {group}, and cannot write it to {path}"
+        fix = f"merge these hosts and variables into the inventory:\n{lines}Then run again"
+        raise Refusal(what, str(error), fix, rule="take_over.inventory") from error
+    if not check:
+        files.write_atomic(str(path), new, mode=path.stat().st_mode & 0o777)
+    step = Step("update", str(path), f"it needs {', '.join(hosts)} in the group {group}")
+    return Plan((step,), diffs=(named_diff(str(path), old, new),))
+
+
 def refusal(where: str, reason: str, edits: str) -> Refusal:
     """The user has to make the edits."""
     return Refusal(

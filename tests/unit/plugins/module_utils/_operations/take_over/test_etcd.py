@@ -66,7 +66,7 @@ class Node:
 
     def run(self) -> Any:
         request = SimpleNamespace(
-            runner=None, address="192.0.2.1", manifests={"etcd": MANIFEST}, systemctl=self.systemctl
+            runner=None, external_etcd={}, address="192.0.2.1", manifests={"etcd": MANIFEST}, systemctl=self.systemctl
         )
         return ensure(etcd.PARTS["etcd"], request, check_mode=False)
 
