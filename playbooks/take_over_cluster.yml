@@ -16,10 +16,10 @@
   ansible.builtin.import_playbook: common/lock.yml
 
 - name: Settings - read what Kubespray configured
-  hosts: &everyone "{{ ['control_plane', 'workers'] | kubeops.cluster.group_pattern(groups) }}"
+  hosts: &everyone "{{ ['control_plane', 'workers', 'etcd'] | kubeops.cluster.group_pattern(groups) }}"
   gather_facts: false
   any_errors_fatal: true
-  vars: {__preflight_live_quiet: true}
+  vars: {__preflight_live_quiet: true, playbook_takes_over: true}
   tasks:
     - name: Given variables
       ansible.builtin.import_role: {name: kubeops.cluster.preflight, tasks_from: given}
@@ -58,6 +58,13 @@
       loop: "{{ __take_over.facts[inventory_hostname] | dict2items }}"
       loop_control:
         label: "{{ item.key }}"
+
+    - name: Add the hosts of an etcd that stays a service to its group
+      ansible.builtin.add_host:
+        name: "{{ item }}"
+        groups: [etcd]
+      loop: "{{ __take_over.etcd_hosts | list }}"
+      changed_when: false
 
 - name: Plan - check every node against the new variables
   hosts: *everyone
@@ -113,6 +120,24 @@
       check_mode: true
       changed_when: ansible_check_mode and __take_over_parts.changed
 
+    - name: Plan the restart of a member of the group etcd
+      when: inventory_hostname in groups['etcd'] | default([]) and __take_over_found.found.etcd is truthy
+      check_mode: true
+      block:
+        - name: Find etcd in the bundle
+          kubeops.cluster.node_step: {function: "etcd/etcd.py:binaries"}
+          register: __take_over_bundled
+          changed_when: false
+
+        - name: Check the member, and its new version and settings
+          kubeops.cluster.node_step:
+            function: adopt/etcd_hosts.py:member
+            inputs:
+              service: "{{ __take_over_found.found.etcd }}"
+              bundled: "{{ __take_over_bundled.needed | default([]) }}"
+          register: __take_over_member
+          changed_when: ansible_check_mode and __take_over_member.changed
+
     - name: Plan containerd's configuration
       kubeops.cluster.managed_files:
         files: "{{ __take_over_options.files }}"
@@ -128,7 +153,7 @@
       changed_when: ansible_check_mode and __take_over_runtime.changed
 
     - name: Plan the new endpoint
-      when: __take_over.moves
+      when: __take_over.moves and group_names | intersect(['control_plane', 'workers']) | length > 0
       check_mode: true
       vars: &moving {kubeops_old_endpoints: "{{ __take_over.old_endpoints }}"}
       block:
@@ -177,6 +202,7 @@
         results:
           inventory: __take_over_inventory
           take_over_cluster: __take_over_parts
+          etcd: __take_over_member
           container_runtime: __take_over_runtime
           load_balancer: __take_over_balancer
           nodes: __take_over_kubeconfigs
@@ -191,6 +217,23 @@
         groups: [kubeops_taking_over]
       loop: "{{ __take_over_due.hosts }}"
       changed_when: false
+
+- name: Preparation - the CA, binaries and certificates of an etcd that stays a service
+  hosts: &etcd "{{ groups['etcd'] | default([]) if 'kubeops_taking_over' in groups and not ansible_check_mode else [] }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Variables of etcd
+      ansible.builtin.include_role: {name: kubeops.cluster.etcd, tasks_from: variables, public: true}
+
+    - name: Copy Kubespray's etcd CA
+      kubeops.cluster.take_over:
+        parts: "{{ __take_over_options.parts }}"
+      vars:
+        __take_over_options: "{{ lookup('kubeops.cluster.module_options', 'adopt/etcd_hosts.py:preparation') }}"
+
+    - name: Install etcd's binaries and certificates
+      ansible.builtin.include_role: {name: kubeops.cluster.etcd, tasks_from: prepare}
 
 # Adds only files that nothing reads yet, so a missing image stops the run while the inventory still fits the cluster.
 - name: Preparation - etcd's image and certificates, then the inventory
@@ -382,6 +425,18 @@
         function: adopt/take_over.py:etcd_member
         inputs: {old_endpoints: "{{ __take_over.old_endpoints }}"}
 
+- name: Members in the group etcd - restart with the collection's unit, one at a time
+  hosts: *etcd
+  gather_facts: false
+  any_errors_fatal: true
+  vars: {__etcd_taken_over: true}
+  roles:
+    - kubeops.cluster.etcd
+  tasks:
+    - name: Remove Kubespray's etcd files
+      kubeops.cluster.take_over:
+        parts: [etcd_remains]
+
 - name: API servers - use their node's etcd, one at a time
   hosts: *control_planes
   gather_facts: false
@@ -390,6 +445,9 @@
   tasks:
     - name: Variables of control_plane
       ansible.builtin.include_role: *settings
+
+    - name: Client certificate for the group etcd
+      ansible.builtin.include_role: {name: kubeops.cluster.control_plane, tasks_from: etcd_client}
 
     - name: Point the API server at its node's etcd
       kubeops.cluster.node_step:

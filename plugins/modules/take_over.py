@@ -29,15 +29,18 @@ options:
       - V(kubelet) gives the kubelet kubeadm's unit and files, with the same settings.
       - V(binaries) removes the Kubernetes binaries from C(/usr/local/bin), unless that is O(bin_dir).
       - V(proxy) removes nginx-proxy once it has no clients.
+      - V(etcd_ca) and V(etcd_ca_key) copy etcd's CA to where the role C(etcd) has it.
+      - V(etcd_remains) removes Kubespray's etcd files once the member has that role's unit.
       - V(etcd_files) pulls etcd's image, and issues kubeadm's etcd certificates from the current CA.
       - V(etcd) replaces the etcd service with a static pod, and starts the service again if the pod fails.
-      - V(api_server) points the API server at that static pod.
+      - V(api_server) points the API server at that static pod, or at its client certificate for the group C(etcd).
       - V(clients) points Calico at O(endpoint).
       - V(dns) replaces CoreDNS with kubeadm's, if O(cluster.addons) has it.
       - The last five need a control plane node, O(cluster) and O(node).
     type: list
     elements: str
-    choices: [timer, kubelet, binaries, proxy, etcd_files, etcd, api_server, clients, dns]
+    choices: [timer, kubelet, binaries, proxy, etcd_ca, etcd_ca_key, etcd_remains, etcd_files, etcd, api_server,
+      clients, dns]
     default: []
   cluster:
     required: false
@@ -69,7 +72,7 @@ options:
     type: path
     default: /usr/local/bin
   service_subnet:
-    description: The cluster's Service CIDR. If it is set, RV(found) also describes the cluster and this node's etcd.
+    description: The cluster's Service CIDR. If it is set, RV(found) also describes the cluster.
     type: str
     default: ''
   manual:
@@ -118,10 +121,10 @@ from ..module_utils._core.runner import Runner
 from ..module_utils._kubeadm import argspec, by_hand, config, journal, staged_patches
 from ..module_utils._modules.kubeadm_reconfigure import with_own_socket
 from ..module_utils._operations.endpoint.plan import Wanted
-from ..module_utils._operations.take_over import cluster, etcd, node, settings
+from ..module_utils._operations.take_over import cluster, etcd, etcd_host, node, settings
 from ..module_utils._operations.take_over.model import BIN_DIR, Part, Request
 
-PARTS = {**node.PARTS, **etcd.PARTS, **cluster.PARTS}
+PARTS = {**node.PARTS, **etcd_host.PARTS, **etcd.PARTS, **cluster.PARTS}
 
 
 def main() -> None:
@@ -169,9 +172,9 @@ def run(module: AnsibleModule) -> dict[str, Any]:
 
 
 def _found(runner: Runner, service_subnet: str) -> dict[str, Any]:
-    found = node.observe(runner)
+    found = {**node.observe(runner), "etcd": etcd.observe(runner), "etcd_managed": etcd.is_managed()}
     if service_subnet:
-        found.update(etcd=etcd.observe(runner), stacked=Path(etcd.MANIFEST).exists())
+        found.update(stacked=Path(etcd.MANIFEST).exists())
         found.update(cluster=cluster.observe(runner, service_subnet))
     return found
 
@@ -180,7 +183,7 @@ def _request(runner: Runner, params: Mapping[str, Any], staged: str) -> Request:
     endpoint = Wanted(params["endpoint"], tuple(params["old_endpoints"]))
     request = Request(runner, endpoint, params["api_port"], unit_files=params["unit_files"], bin_dir=params["bin_dir"])
     if not params["cluster"]:
-        if not {*params["parts"]} <= {*node.PARTS}:
+        if not {*params["parts"]} <= {*node.PARTS, *etcd_host.PARTS}:
             raise KubeopsError("the parts of a control plane node need the options cluster and node")
         return request
     own = with_own_socket(argspec.node(params["node"]))

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -16,7 +17,7 @@ from .cluster import BUNDLE, FULL_ONLY, Cluster
 from .conftest import own_lab
 from .foreign_cluster import KubesprayCluster
 from .test_adoption import CHANGED, version_before
-from .test_take_over import FROM_LAB, TAKE_OVER, edit, members, passed
+from .test_take_over import FROM_LAB, TAKE_OVER, edit, members, passed, variables
 
 pytestmark = FULL_ONLY
 
@@ -86,6 +87,32 @@ def test_adoption_describes_the_cluster(theirs: KubesprayCluster, tmp_path: Path
 
 def test_none_of_them_has_changed_a_node(theirs: KubesprayCluster) -> None:
     assert [path for node in theirs.names for path in theirs.sh(node, CHANGED).split()] == []
+
+
+def test_etcd_on_a_worker_stays_a_service(theirs: KubesprayCluster, tmp_path: Path) -> None:
+    cluster = replace(theirs, own_inventory=tmp_path / "adopted")
+    passed(theirs, "adopt_cluster", adopt_cluster_dest=str(cluster.own_inventory))
+    edit(cluster, {name: value for name, value in cluster.inventory_vars().items() if name in FROM_LAB})
+    ids, authority = {*members(cluster).values()}, cluster.sh("w1", "cat /etc/ssl/etcd/ssl/ca.pem")
+
+    assert "restart w1" in passed(cluster, TAKE_OVER, "--check", "--diff").output
+    assert cluster.sh("w1", "ls -d /etc/etcd /var/lib/kubeops/kubespray", check=False) == ""
+    passed(cluster, TAKE_OVER)
+    assert sorted(members(cluster)) == list(cluster.names) and {*members(cluster).values()} == ids
+    for node in cluster.names:
+        assert cluster.sh(node, "cat /etc/etcd/pki/ca.crt") == authority
+        assert "ETCD_ELECTION_TIMEOUT=5000" in cluster.sh(node, "cat /etc/etcd/etcd.env").replace('"', "")
+        cluster.sh(node, "cd /var/lib/kubeops/kubespray/etc && ls etcd.env systemd/system/etcd.service")
+    assert passed(cluster, TAKE_OVER).changed_tasks == set()
+    assert passed(cluster, "create_cluster").changed_tasks == set()
+
+    passed(cluster, "renew_certificates", renew_certificates_select="all")
+    passed(cluster, "backup_etcd", etcd_backup_controller_directory=str(tmp_path))
+    (snapshot,) = tmp_path.glob("*.db.age")
+    cluster.kubectl("cp1", "create configmap after-the-snapshot")
+    name = variables(cluster).get("kubeops_cluster_name", "kubernetes")
+    passed(cluster, "restore_etcd", etcd_restore_snapshot=str(snapshot), kubeops_confirm=name)
+    assert "after-the-snapshot" not in cluster.kubectl("cp1", "get configmaps")
 
 
 def test_three_control_planes_are_taken_over(make_cluster: Callable[[str, str, str], Cluster], version: str) -> None:

@@ -36,7 +36,7 @@ VARIABLES = {
 
 
 def answers(host: str) -> dict[str, Any]:
-    role, address = "control_plane" if host in theirs.CONTROL_PLANES else "worker", theirs.ADDRESSES[host]
+    role, address = "control_plane" if host in theirs.CONTROL_PLANES else "worker", theirs.MACHINES[host]
     text = RECORDED.replace("NAME", host).replace("ADDRESS", address).replace("ROLE", role)
     recorded = json.loads(text.replace("MAC", f"02:00:00:00:00:0{host[-1]}").replace("10.9.0.1:8443", "10.8.0.2:6443"))
     node = recorded["node_facts"]["ansible_facts"]["kubeops_node"]
@@ -59,6 +59,10 @@ def run(directory: Path, *options: str, **own: Any) -> tuple[int, str]:
     }
     groups = {"workers": {"hosts": {"w3": hosts.pop("w3")}}, "control_plane": {"hosts": hosts}}
     (directory / "hosts.yml").write_text(json.dumps({"all": {"children": groups}}), encoding="utf-8")
+    return play(directory, *options)
+
+
+def play(directory: Path, *options: str) -> tuple[int, str]:
     environment = {
         **os.environ,
         "ANSIBLE_COLLECTIONS_PATH": str(paths.COLLECTIONS),

@@ -6,11 +6,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Any, TypedDict
 
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.finding import some
+from ....module_utils._core.plan import Plan
 from ....module_utils._etcd import access
 from ....module_utils._kubeadm import by_hand
 from ....module_utils._network.cni import calico_kubespray
@@ -18,6 +20,7 @@ from ....module_utils._network.load_balancer import kind
 from ....module_utils._operations.take_over.model import BIN_DIR, KEPT
 from ..._inventory import adoption, extra_vars, secret_text
 from ..._inventory.cluster_nodes import cluster_nodes, node_names
+from ..._inventory.kubespray import names as kubespray
 from ..._inventory.schema import BY_NAME, CONTROL_PLANE, WORKERS
 from ..._rules.installation import PACKAGES_BIN_DIR
 from ..._run.control_plane import ControlPlanes
@@ -30,7 +33,7 @@ from ..charts import cilium
 from ..create import control_plane, kubelet_unit, kubernetes_packages, pod_network_manifest
 from ..create.cluster import manifest_source
 from ..windows.linux_only import windows_workers
-from . import carried, carried_endpoint, inventory_update, without_vault
+from . import carried, carried_endpoint, etcd_hosts, inventory_update, without_vault
 from .carried_network import Manifest
 
 ROLE = "take_over_cluster"
@@ -42,15 +45,19 @@ CLUSTER_PARTS = ("clients", "dns")
 ETCD_CLIENT = ("etcd-servers", "etcd-cafile", "etcd-certfile", "etcd-keyfile")
 OUTAGE_SECONDS = 20
 # The variables that carried.py may read or set.
-VARIABLES = (*BY_NAME, *carried.ROLE_DEFAULTS)
+VARIABLES = (*BY_NAME, *carried.ROLE_DEFAULTS, *carried.ETCD_VARIABLES)
 
 
 class Decided(TypedDict):
-    """variables: the inventory's new ones. facts: by host, those that put them into effect."""
+    """variables: the inventory's new ones. facts: by host, those that put them into effect.
+
+    etcd_hosts: those that the group etcd lacks, or that lack variables, with these.
+    """
 
     variables: dict[str, Any]
     edits: str
     facts: dict[str, dict[str, Any]]
+    etcd_hosts: dict[str, dict[str, Any]]
     old_endpoints: list[str]
     moves: bool
     runtimes: list[str]
@@ -63,6 +70,10 @@ def _nodes(host: Host) -> list[str]:
 
 def _found(host: Host, read: PerHost) -> dict[str, Mapping[str, Any]]:
     return {name: read[name]["found"] for name in _nodes(host)}
+
+
+def _machines(host: Host, read: PerHost) -> dict[str, Mapping[str, Any]]:
+    return {name: read[name]["found"] for name in etcd_hosts.machines(host)}
 
 
 def _refuse_first(problems: Iterator[tuple[Any, str, str]], rule: str) -> None:
@@ -78,8 +89,9 @@ def refuse_request(host: Host) -> None:
 
 
 def _request_problems(host: Host) -> Iterator[tuple[Any, str, str]]:
-    yield host.group("etcd"), "the inventory has hosts in the group etcd", "use the inventory that adopt_cluster wrote"
-    absent = [name for name in _nodes(host) if name not in host["ansible_play_hosts"]]
+    theirs = host.group("etcd") and kubespray.control_planes(host["groups"])
+    yield theirs, "this is Kubespray's inventory", "use the inventory that adopt_cluster wrote"
+    absent = [name for name in etcd_hosts.machines(host) if name not in host["ansible_play_hosts"]]
     yield absent, f"the run leaves out {some(absent)}", "run it without --limit, and with every node up"
     others = [name for name in _nodes(host) if host.node_of(name)["kubernetes"]["state"] != "complete"]
     yield others, f"not a working node: {some(others)}", "repair it, or add it to the inventory after the take-over"
@@ -152,22 +164,33 @@ def decide(host: Host, *, read: PerHost) -> Decided:
     _refuse_first(_cluster_problems(host, found), "take_over.cluster")
     seen = _seen(host, found, [node[key] for node in control_planes for key in ("name", "address")])
     addresses = {node["host"]: node["address"] for node in control_planes}
-    _refuse_first(etcd_problems(addresses, seen.part("etcd"), list(seen.part("stacked"))), "take_over.etcd")
-    values = carried.variables(seen)
+    machines, group = _machines(host, read), etcd_hosts.Layout({}, {})
+    if etcd_hosts.is_stacked(host, machines):
+        _refuse_first(etcd_problems(addresses, seen.part("etcd"), list(seen.part("stacked"))), "take_over.etcd")
+    else:
+        group = etcd_hosts.layout(host, machines)
+        seen = replace(seen, found={name: {**own, "etcd": None} for name, own in found.items()})
+    values = {**carried.variables(seen), **group.shared}
     _refuse_first(_variable_problems(host, seen, values), "take_over.inventory")
     edits = inventory_update.instructions(values, seen.given)
     _refuse_encrypted(host, values, edits)
+    for own in group.hosts.values():
+        _refuse_encrypted(host, own, inventory_update.instructions(own, seen.given))
     shared = {name: value for name, value in values.items() if name != carried.OVERRIDES}
     port, endpoint = host.setting("kubeops_api_port"), values.get("kubeops_endpoint", host.get("kubeops_endpoint"))
     proxied = any(host.node_of(name).get("load_balancer") == kind.STATIC_POD for name in found)
     return {
         "variables": values,
         "edits": edits,
-        "facts": {name: shared if name in seen.own_overrides else values for name in found},
+        "facts": {
+            name: {**(shared if name in seen.own_overrides else values), **group.hosts.get(name, {})}
+            for name in machines
+        },
+        "etcd_hosts": {name: own for name, own in group.hosts.items() if own or name not in host.group("etcd")},
         "old_endpoints": carried_endpoint.old(seen.cluster["endpoint"], int(port), endpoint),
         "moves": seen.cluster["endpoint"] != endpoint or proxied,
         "runtimes": list(seen.part("runtime")),
-        "shown": [*outage(len(control_planes), len(seen.part("etcd"))), *carried.notes(seen)],
+        "shown": [*outage(len(control_planes), len(etcd_hosts.services(machines))), *group.notes, *carried.notes(seen)],
     }
 
 
@@ -224,9 +247,13 @@ def _variable_problems(host: Host, seen: carried.Seen, values: Mapping[str, Any]
 
 def inventory(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any], *, decided: Decided) -> dict[str, Any]:
     """Write the new variables, so that an interrupted run and all later ones have them."""
-    directory = str(host.hostvars[host.group(CONTROL_PLANE)[0]].get("inventory_dir") or "")
+    first = host.hostvars[host.group(CONTROL_PLANE)[0]]
+    directory, source = (str(first.get(name) or "") for name in ("inventory_dir", "inventory_file"))
     values, edits = decided["variables"], decided["edits"]
-    result = inventory_update.update(directory, values, edits, extra_vars.current(), check=nodes.check_mode).as_result()
+    # The group comes first: without it, an empty kubeops_external_etcd would mean stacked etcd.
+    hosts = inventory_update.add_group(source, "etcd", decided["etcd_hosts"], check=nodes.check_mode)
+    shared = inventory_update.update(directory, values, edits, extra_vars.current(), check=nodes.check_mode)
+    result = Plan((*hosts.steps, *shared.steps), diffs=(*hosts.diffs, *shared.diffs)).as_result()
     return {key: result[key] for key in ("changed", "plan", "diff")}
 
 
@@ -271,6 +298,9 @@ def everything(host: Host, *, old_endpoints: Sequence[str]) -> dict[str, Any]:
     own = CONTROL_PLANE_PARTS if host.name in control_planes else ()
     shared = CLUSTER_PARTS if host.name == control_planes[0] else ()
     options = part_options(host, (*NODE_PARTS, *own, *shared), old_endpoints)
+    if host.name in host.group("etcd"):
+        of_node = options["parts"] if host.name in _nodes(host) else ()
+        options["parts"] = [*of_node, *etcd_hosts.preparation(host)["parts"], "etcd_remains"]
     if not own:
         return options
     return {
@@ -285,7 +315,7 @@ def everything(host: Host, *, old_endpoints: Sequence[str]) -> dict[str, Any]:
 def due(host: Host, *, decided: Decided, read: PerHost, parts: PerHost) -> dict[str, Any]:
     """The hosts for the plays that act; none if nothing is left. An etcd member that is down comes first."""
     found = _found(host, read)
-    planned = any(parts[name].get("plan") for name in found)
+    planned = decided["etcd_hosts"] or any(parts[name].get("plan") for name in etcd_hosts.machines(host))
     if not (planned or decided["moves"] or decided["runtimes"] or decided["variables"]):
         return {"hosts": [], "changes": []}
     last = {"change": "run create_cluster", "reason": "as the last step, it applies the inventory and verifies"}
@@ -297,7 +327,7 @@ def due(host: Host, *, decided: Decided, read: PerHost, parts: PerHost) -> dict[
 
 def backup(host: Host, *, read: PerHost) -> dict[str, Any]:
     """The backup is taken on a host that still has the service, with Kubespray's client certificate and binaries."""
-    for name, found in _found(host, read).items():
+    for name, found in _machines(host, read).items():
         if service := found.get("etcd"):
             urls = [url for member in service["members"] for url in member["client_urls"]]
             client = {file: service["client"][file] for file in ("ca_file", "cert_file", "key_file")}
