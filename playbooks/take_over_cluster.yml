@@ -121,22 +121,11 @@
       changed_when: ansible_check_mode and __take_over_parts.changed
 
     - name: Plan the restart of a member of the group etcd
+      ansible.builtin.include_role: {name: kubeops.cluster.etcd, tasks_from: of_kubespray}
+      vars:
+        __etcd_service: "{{ __take_over_found.found.etcd }}"
+        __etcd_client: "{{ __etcd_service.client }}"
       when: inventory_hostname in groups['etcd'] | default([]) and __take_over_found.found.etcd is truthy
-      check_mode: true
-      block:
-        - name: Find etcd in the bundle
-          kubeops.cluster.node_step: {function: "etcd/etcd.py:binaries"}
-          register: __take_over_bundled
-          changed_when: false
-
-        - name: Check the member, and its new version and settings
-          kubeops.cluster.node_step:
-            function: adopt/etcd_hosts.py:member
-            inputs:
-              service: "{{ __take_over_found.found.etcd }}"
-              bundled: "{{ __take_over_bundled.needed | default([]) }}"
-          register: __take_over_member
-          changed_when: ansible_check_mode and __take_over_member.changed
 
     - name: Plan containerd's configuration
       kubeops.cluster.managed_files:
@@ -202,7 +191,7 @@
         results:
           inventory: __take_over_inventory
           take_over_cluster: __take_over_parts
-          etcd: __take_over_member
+          etcd: __etcd_planned
           container_runtime: __take_over_runtime
           load_balancer: __take_over_balancer
           nodes: __take_over_kubeconfigs

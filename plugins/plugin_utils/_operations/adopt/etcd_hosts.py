@@ -24,7 +24,6 @@ from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.etcd_members import etcd_members
 from ..._inventory.schema import CONTROL_PLANE, WORKERS
 from ..._run.host import Host, unique
-from ..._run.step import Steps, on_demand
 from ..etcd import etcd
 from . import carried, inventory_update
 
@@ -153,25 +152,19 @@ def _notes(group: Sequence[str], theirs: ByHost) -> Iterator[str]:
         yield f"etcd's new certificates are for each member's own name and address, and no longer for {some(lost)}."
 
 
-def member(host: Host, *, service: Values, bundled: Sequence[str]) -> dict[str, Any]:
-    """Options of etcd_instance for the plan, with Kubespray's client certificate.
-
-    A member can return to Kubespray's binary only from the same minor version, and must not be downgraded.
-    """
-    running, wanted = numbers(service["version"]), versions.parse(etcd.version(host, bundled))
-    if wanted and (wanted[:2] != running[:2] or wanted < running):
-        fix = f"set etcd_version: {service['version']} and etcd_source: repository"
-        fix += ", or use a bundle with that etcd" if host["etcd_source"] == "bundle" else ""
-        seen = f"{host.name} runs etcd {service['version']}, and would get {shown(wanted)}"
+def refuse_version(host: Host, *, running: str, bundled: Sequence[str]) -> None:
+    """A member can return to Kubespray's binary only from the same minor version."""
+    old, new = numbers(running), versions.parse(etcd.version(host, bundled))
+    if new and (new[:2] != old[:2] or new < old):
+        fix = f"set etcd_version: {running} and etcd_source: repository"
         raise Refusal(
-            "a take-over does not downgrade etcd or change its minor version", seen, fix, rule="take_over.etcd_version"
+            "a take-over does not downgrade etcd or change its minor version",
+            f"{host.name} runs etcd {running}, and would get {shown(new)}",
+            f"{fix}, or use a bundle with that etcd" if host["etcd_source"] == "bundle" else fix,
+            rule="take_over.etcd_version",
         )
-    return {**etcd.member(host, bundled=bundled), **service["client"]}
 
 
 def preparation(host: Host) -> dict[str, Any]:
     """Options of the module take_over that give this host the CA. Only one host keeps its key."""
     return {"parts": ["etcd_ca", "etcd_ca_key"] if host.name == host["etcd_ca_host"] else ["etcd_ca"]}
-
-
-STEPS: Steps = {"take_over_etcd_host": on_demand("etcd", "etcd_instance", member)}

@@ -127,7 +127,7 @@ def test_another_etcd_on_a_node_is_refused() -> None:
 def test_another_minor_version_or_a_downgrade_is_refused(version: str) -> None:
     bundled = [f"tools/etcd/v{version}/amd64/etcd"]
     with pytest.raises(Refusal, match=f"runs etcd 3.5.29, and would get {version}"):
-        etcd_hosts.member(host(etcd_source="bundle"), service=theirs.service("cp0"), bundled=bundled)
+        etcd_hosts.refuse_version(host(etcd_source="bundle"), running="3.5.29", bundled=bundled)
 
 
 def test_the_group_is_appended_once(tmp_path: Path) -> None:
