@@ -45,7 +45,7 @@
       ansible.builtin.include_role:
         {name: kubeops.cluster.cni, tasks_from: variables, public: true, rolespec_validate: false}
 
-    - name: Turn the settings into variables
+    - name: Result - turn the settings into variables
       kubeops.cluster.role_plan:
         function: adopt/take_over.py:decide
         per_host: {read: __take_over_found}
@@ -141,8 +141,8 @@
       check_mode: true
       changed_when: ansible_check_mode and __take_over_runtime.changed
 
-    - name: Plan the new endpoint
-      when: __take_over.moves and group_names | intersect(['control_plane', 'workers']) | length > 0
+    - name: Plan the endpoint
+      when: group_names | intersect(['control_plane', 'workers']) | length > 0
       check_mode: true
       vars: &moving {kubeops_old_endpoints: "{{ __take_over.old_endpoints }}"}
       block:
@@ -403,7 +403,7 @@
         __take_over_options: "{{ lookup('kubeops.cluster.module_options', 'create/control_plane.py:documents') }}"
       run_once: true
 
-    - name: Find a member that is still a service
+    - name: Choose the member for the backup
       kubeops.cluster.role_plan:
         function: adopt/take_over.py:backup
         per_host: {read: __take_over_found}
@@ -415,7 +415,6 @@
       vars:
         __etcd_backup_hosts: "{{ __take_over_backup.hosts }}"
         __etcd_backup_connection: "{{ __take_over_backup.connection }}"
-      when: __take_over_backup.hosts | length > 0
 
 - name: Members of etcd - become static pods, one at a time
   hosts: *control_planes

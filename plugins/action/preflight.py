@@ -152,8 +152,8 @@ class ActionModule(OnceForAllHosts):
         around = surroundings(inventory, options["end_of_life"], self._loader)
         if options["phase"] == "given":
             found = inventory_rules.check(inventory, around)
-            if variables.get("playbook_takes_over"):  # it replaces kubeops_external_etcd with the group
-                found = [finding for finding in found if finding.rule != "groups.two_etcd"]
+            if variables.get("playbook_takes_over"):  # it empties kubeops_external_etcd, and checks again
+                found = [item for item in found if item.rule not in ("groups.two_etcd", "variables.etcd_extra_args")]
             certain = [
                 *broken,
                 *(finding for finding in found if not inventory_rules.left_to_the_cluster(inventory, finding)),

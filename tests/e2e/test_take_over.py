@@ -21,7 +21,7 @@ from typing import Any
 import pytest
 import yaml
 
-from . import kills, node_client, traffic
+from . import kills, node_client, nodelocaldns, traffic
 from .cluster import BUNDLE, KUBEADM_EXTRA, Cluster, PlaybookRun, merged
 from .conftest import bundle_versions
 from .plain_kubeadm import PlainCluster
@@ -179,6 +179,7 @@ def test_a_dry_run_shows_the_plan_and_changes_nothing(adopted: PlainCluster) -> 
     run = passed(adopted, TAKE_OVER, "--check", "--diff")
     print(run.output.rpartition("\nPLAN ")[2])
     assert "replace etcd.service" in run.output and "+kubeops_endpoint: 127.0.0.1:8443" in run.output
+    assert ("stop the API up to" in run.output) == (len(CONTROL_PLANES) == 1)
     assert variables(adopted) == before
     for node in NODES:
         assert adopted.sh(node, f"ls -d /var/lib/kubeops/kubespray {PKI}/etcd", check=False) == ""
@@ -230,6 +231,13 @@ def test_the_cluster_is_taken_over(adopted: PlainCluster) -> None:
     assert [path for node in NODES for path in adopted.sh(node, left, check=False).split()] == []
     assert adopted.sh("cp1", "systemctl is-active etcd k8s-certs-renew.timer", check=False).split() == ["inactive"] * 2
     traffic.verify(adopted, NODES)
+
+
+def test_only_old_pods_use_nodelocaldns(adopted: PlainCluster) -> None:
+    if not nodelocaldns.objects(adopted):
+        pytest.skip("the cluster has no nodelocaldns")
+    nodelocaldns.assert_only_old_pods_use_it(adopted, NODES)
+    nodelocaldns.assert_new_pods_do_not_loop(adopted)
 
 
 def test_a_second_run_changes_nothing(adopted: PlainCluster) -> None:
@@ -324,3 +332,13 @@ def test_create_cluster_changes_nothing(adopted: PlainCluster) -> None:
     upload = ("kubeops.cluster.control_plane : Apply changed settings", "cp1")
     assert passed(adopted, "create_cluster").changed_tasks <= {upload}
     assert passed(adopted, "create_cluster").changed_tasks == set()
+
+
+def test_nodelocaldns_is_removed_after_a_reboot_of_every_node(adopted: PlainCluster) -> None:
+    if not nodelocaldns.objects(adopted):
+        pytest.skip("the cluster has no nodelocaldns")
+    for node in (*NODES, NEW):
+        adopted.sh(node, "touch /run/reboot-required")
+    passed(adopted, "patch_nodes", patch_nodes_only=["reboots"])
+    assert nodelocaldns.assert_removed_only_if_unused(adopted, (*NODES, NEW))
+    traffic.verify(adopted, (*NODES, NEW))

@@ -96,6 +96,8 @@ def ca_key(flags: dict[str, str]) -> str:
 def _plan_files(request: Request) -> Plan:
     """Everything that the static pod needs, so that a member stops only when its successor can start."""
     flags = settings()
+    if not flags and Path(MANIFEST).exists() and Path(paths.KUBESPRAY_KUBELET_FLAGS).exists():
+        return Plan(model.retirement(f"{BIN_DIR}/etcdutl"))  # from etcd_deployment_type: kubeadm; see _plan_member
     if not flags or Path(MANIFEST).exists() or request.external_etcd:
         return Plan()
     pod = static_pod.parse(request.manifests[ETCD])
@@ -118,7 +120,8 @@ def _plan_files(request: Request) -> Plan:
 
 
 def _prepare_files(request: Request, planned: Plan) -> None:
-    for step in planned.steps:
+    model.retire(request, planned)
+    for step in (candidate for candidate in planned.steps if candidate.action != model.RETIRE):
         if step.action == "issue":
             _issue(request)
             continue

@@ -12,13 +12,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
+from urllib.parse import urlsplit
 
 import yaml
 
 from ....module_utils._core import paths
 from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import some
-from ....module_utils._core.mappings import Leaves, leaves, merge, nested
+from ....module_utils._core.mappings import Leaves, leaves, merge, nested, without
 from ....module_utils._host.runtime import mirrors
 from ....module_utils._operations.take_over.kubelet import filters_addresses
 from ....module_utils._version.version import numbers
@@ -73,6 +74,7 @@ RUNTIME_DEFAULTS: Leaves = {
 }  # fmt: skip
 SYSTEMD, SANDBOX = ("runc", "options", "SystemdCgroup"), (("sandbox_image",), ("pinned_images", "sandbox"))
 
+METRICS = "listen-metrics-urls"
 # kubeadm puts these into etcd's certificates itself.
 LOCAL_NAMES = ("localhost", "127.0.0.1", "::1")
 # kubeadm derives these from the node (getEtcdCommand in cmd/kubeadm/app/phases/etcd/local.go).
@@ -95,7 +97,8 @@ class Seen:
     """found: each host's result of the module take_over. cluster: its entry of that name.
 
     given: the inventory's variables, as a control plane node has them. own_overrides: the value of OVERRIDES on the
-    hosts that have another one. own_names: the names and addresses of the control plane nodes.
+    hosts that have another one. own_names: the names and addresses of the control plane nodes. public: one of them
+    also has another address, which is public.
     """
 
     found: Mapping[str, Values]
@@ -104,6 +107,7 @@ class Seen:
     own_overrides: Mapping[str, Values] = field(default_factory=dict)
     own_names: Sequence[str] = ()
     calico: carried_network.Manifest = field(default_factory=carried_network.Manifest)
+    public: bool = False
 
     def value(self, name: str) -> Any:
         """A variable, or its default."""
@@ -137,6 +141,10 @@ def notes(seen: Seen) -> Iterator[str]:
     if any(kubelet["bound"] for kubelet in seen.part("kubelet").values()):
         yield "The kubelets keep listening only on their node's address. Those of new nodes listen on all addresses."
     yield from _unit_notes(seen) if seen.part("kubelet") else ()
+    if any(_metrics(seen, member["flags"]) for member in seen.part("etcd").values()):
+        yield "etcd will serve its metrics at all addresses of its node."
+    if differing := list(own_overrides(seen)):
+        yield f"containerd keeps its own settings on {some(differing)}. New nodes get those that all nodes have."
     runtimes = seen.part("runtime").values()
     if any(path[-1] == "base_runtime_spec" for runtime in runtimes for path in leaves(runtime["config"])):
         yield "The nodes keep /etc/containerd/cri-base.json, which limits open files. New nodes have no such file."
@@ -252,8 +260,8 @@ def _kubelet_fields(found: Values) -> Leaves:
 def _etcd(seen: Seen) -> dict[str, Any]:
     members = seen.part("etcd")
     if not members:
-        return {}
-    by_host = {host: _etcd_flags(member["flags"]) for host, member in members.items()}
+        return _etcd_image(seen)
+    by_host = {host: _etcd_flags(seen, member["flags"]) for host, member in members.items()}
     flags = nested(agreed(by_host, seen.value(ETCD_FLAGS), ETCD_FLAGS))
     running = max((member["version"] for member in members.values()), key=numbers)
     names = sorted({name for member in members.values() for name in member["names"]} - {*seen.own_names, *LOCAL_NAMES})
@@ -267,10 +275,37 @@ def _etcd(seen: Seen) -> dict[str, Any]:
     return {"kubeops_external_etcd": {}, ETCD_FLAGS: {**flags, **seen.value(ETCD_FLAGS)}, EXTRA: extra}
 
 
-def _etcd_flags(flags: Mapping[str, str]) -> Leaves:
+def _etcd_image(seen: Seen) -> dict[str, Any]:
+    """With etcd_deployment_type: kubeadm, the image is etcd's own, whose repository lacks kubeadm's tags."""
+    local, found = ("ClusterConfiguration", "etcd", "local"), seen.value(EXTRA)
+    if not seen.part("kubelet") or leaves(found).get((*local, "imageRepository")) != "quay.io/coreos":
+        return {}
+    tag = etcd_tag(".".join(map(str, numbers(etcd_pin(found)))), seen.cluster["etcd_tag"])
+    rest = without(found, [(*local, "imageRepository"), (*local, "imageTag")])
+    return {EXTRA: merge(rest, nested({(*local, "imageTag"): tag})) if tag else rest}
+
+
+def _metrics(seen: Seen, flags: Mapping[str, str]) -> dict[str, str]:
+    """etcd_metrics_port names each node's address, and all members share their flags. Raises Refusal."""
+    urls = [urlsplit(url) for url in flags.get(METRICS, "").split(",")]
+    ports = {url.port for url in urls if url.scheme == "http" and url.hostname in seen.own_names}
+    if not ports or METRICS in seen.value(ETCD_FLAGS):
+        return {}
+    anywhere = f"http://0.0.0.0:{min(filter(None, ports))}"
+    if seen.public:
+        raise Refusal(
+            "etcd's metrics would also be served at a public address, without authentication",
+            f"{METRICS} is {flags[METRICS]}, and all members must have the same value",
+            f"set {METRICS} in {ETCD_FLAGS} to {anywhere} if a firewall protects it, or else to http://127.0.0.1:2381",
+            rule="take_over.etcd_settings",
+        )
+    return {METRICS: anywhere}
+
+
+def _etcd_flags(seen: Seen, flags: Mapping[str, str]) -> Leaves:
     return {
         (name,): value
-        for name, value in flags.items()
+        for name, value in {**flags, **_metrics(seen, flags)}.items()
         if name not in ETCD_OF_NODE and value.lower() != ETCD_DEFAULTS.get(name)
     }
 
@@ -298,17 +333,32 @@ def _runtime(seen: Seen, driver: str) -> dict[str, Any]:
         return {}
     for host, found in runtimes.items():
         _refuse_runtime(seen, host, found, driver)
-    shared = {
-        host: _runtime_fields(runtime["config"]) for host, runtime in runtimes.items() if host not in seen.own_overrides
-    }
-    fix = ", or give the hosts that differ their own complete value"
-    overrides = nested(agreed(shared, seen.value(OVERRIDES), OVERRIDES, fix)) if shared else {}
     by_host = {host: _mirrors(runtime["registries"], seen.value(MIRRORS)) for host, runtime in runtimes.items()}
     return {
-        OVERRIDES: merge(overrides, seen.value(OVERRIDES)),
+        OVERRIDES: _shared_overrides(seen),
         MIRRORS: {**nested(agreed(by_host, seen.value(MIRRORS), MIRRORS)), **seen.value(MIRRORS)},
         **_sandbox(seen, next(iter(runtimes.values()))["config"]),
     }
+
+
+def _overrides(seen: Seen) -> dict[str, Leaves]:
+    """By host, for those that have no value of their own."""
+    runtimes = seen.part("runtime").items()
+    return {host: _runtime_fields(found["config"]) for host, found in runtimes if host not in seen.own_overrides}
+
+
+def _shared_overrides(seen: Seen) -> dict[str, Any]:
+    """What all hosts have, and so new ones get."""
+    first, *others = _overrides(seen).values() or [{}]
+    common = {path: value for path, value in first.items() if all(other.get(path) == value for other in others)}
+    return merge(nested(common), seen.value(OVERRIDES))
+
+
+def own_overrides(seen: Seen) -> dict[str, dict[str, Any]]:
+    """The complete value for each host that has more, such as the runtime for its GPU."""
+    complete = {host: merge(nested(fields), seen.value(OVERRIDES)) for host, fields in _overrides(seen).items()}
+    shared = _shared_overrides(seen)
+    return {host: value for host, value in complete.items() if value != shared}
 
 
 def _ends(path: tuple[str, ...], end: tuple[str, ...]) -> bool:

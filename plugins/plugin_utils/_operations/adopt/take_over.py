@@ -7,13 +7,16 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from ipaddress import ip_address
 from pathlib import Path
 from typing import Any, TypedDict
+from urllib.parse import urlsplit
 
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.finding import some
 from ....module_utils._core.plan import Plan
 from ....module_utils._etcd import access
+from ....module_utils._kube.kubeconfig import is_loopback
 from ....module_utils._kubeadm import by_hand
 from ....module_utils._network.cni import calico_kubespray
 from ....module_utils._network.load_balancer import kind
@@ -23,6 +26,7 @@ from ..._inventory.cluster_nodes import cluster_nodes, node_names
 from ..._inventory.kubespray import names as kubespray
 from ..._inventory.schema import BY_NAME, CONTROL_PLANE, NODE_KUBELET, WORKERS
 from ..._rules.installation import PACKAGES_BIN_DIR
+from ..._run import local_balancers
 from ..._run.control_plane import ControlPlanes
 from ..._run.host import Host, unique
 from ..._run.inputs import PerHost
@@ -43,7 +47,13 @@ CONTROL_PLANE_PARTS = ("etcd_files", "etcd", "api_server")
 CLUSTER_PARTS = ("clients", "dns")
 # The take-over replaces these. Kubespray gives each node its own values.
 ETCD_CLIENT = ("etcd-servers", "etcd-cafile", "etcd-certfile", "etcd-keyfile")
-OUTAGE_SECONDS = 20
+PAIR = 2
+OUTAGE = {
+    "change": "stop the API up to three times, for up to 20 s each",
+    "reason": "this is the only control plane node; pods keep running",
+}
+# For the hosts whose containerd has settings that the others lack.
+OWN_RUNTIME = "own_containerd_settings"
 # The variables that carried.py may read or set.
 VARIABLES = (*BY_NAME, *carried.ROLE_DEFAULTS, *carried.ETCD_VARIABLES)
 
@@ -51,7 +61,8 @@ VARIABLES = (*BY_NAME, *carried.ROLE_DEFAULTS, *carried.ETCD_VARIABLES)
 class Decided(TypedDict):
     """variables: the inventory's new ones. facts: by host, those that put them into effect.
 
-    etcd_hosts: those that the group etcd lacks, or that lack variables, with these.
+    etcd_hosts: those that the group etcd lacks, or that lack variables, with these. runtime_hosts: the same for
+    OWN_RUNTIME.
     """
 
     variables: dict[str, Any]
@@ -59,6 +70,7 @@ class Decided(TypedDict):
     edits: str
     facts: dict[str, dict[str, Any]]
     etcd_hosts: dict[str, dict[str, Any]]
+    runtime_hosts: dict[str, dict[str, Any]]
     old_endpoints: list[str]
     moves: bool
     runtimes: list[str]
@@ -108,6 +120,18 @@ def _variants(host: Host) -> Iterator[tuple[Any, str, str]]:
     yield others, f"the container runtime of {some(others)} is not containerd", keep
     events = "etcd-servers-overrides" in (host.get("kubeops_api_server_extra_args") or {})
     yield events, "it has a separate etcd for Events", keep
+    systems = {name: (host.node_of(name).get("os") or {}).get("pretty_name", "") for name in etcd_hosts.machines(host)}
+    immutable = [name for name, system in systems.items() if "CoreOS" in system or "Flatcar" in system]
+    yield immutable, f"the operating system of {some(immutable)} cannot install packages", keep
+    port = int(host.setting("kubeops_api_port"))
+    proxied = {name: host.node_of(name)["kubernetes"].get("server") or "" for name in _behind_nginx(host)}
+    elsewhere = [name for name, url in proxied.items() if is_loopback(url) and urlsplit(url).port != port]
+    fix = "run Kubespray without loadbalancer_apiserver_port first"
+    yield elsewhere, f"the proxy on {some(elsewhere)} does not listen on the API's port {port}", fix
+
+
+def _behind_nginx(host: Host) -> list[str]:
+    return [name for name in _nodes(host) if host.node_of(name).get("load_balancer") == kind.STATIC_POD]
 
 
 def _cluster_problems(host: Host, found: Mapping[str, Mapping[str, Any]]) -> Iterator[tuple[Any, str, str]]:
@@ -154,6 +178,8 @@ def etcd_problems(
         }
         apart = [name for name, (host, _member) in members.items() if host is None]
         yield apart, f"the etcd members {some(apart)} are not at the address of a control plane node", fix
+        pair = "add a third control plane node with Kubespray first"
+        yield len(members) == PAIR, "etcd has two members, and has no quorum while one restarts", pair
         interrupted = [name for name, service in services.items() if service["interrupted"]]
         down = [name for name, (host, member) in members.items() if not member["healthy"] and host not in interrupted]
         yield down, f"the etcd members {some(down)} are not healthy", "repair them first"
@@ -176,11 +202,11 @@ def decide(host: Host, *, read: PerHost) -> Decided:
     edits = inventory_update.instructions(values, seen.given)
     _refuse_encrypted(host, values, edits)
     of_control_planes = _of_control_planes(host, seen)
-    for own in group.hosts.values():
+    runtimes = {name: {carried.OVERRIDES: own} for name, own in carried.own_overrides(seen).items()}
+    for own in (*group.hosts.values(), *runtimes.values()):
         _refuse_encrypted(host, own, inventory_update.instructions(own, seen.given))
     shared = {name: value for name, value in values.items() if name != carried.OVERRIDES}
     port, endpoint = host.setting("kubeops_api_port"), values.get("kubeops_endpoint", host.get("kubeops_endpoint"))
-    proxied = any(host.node_of(name).get("load_balancer") == kind.STATIC_POD for name in found)
     return {
         "variables": values,
         "of_control_planes": of_control_planes,
@@ -190,24 +216,17 @@ def decide(host: Host, *, read: PerHost) -> Decided:
                 **(shared if name in seen.own_overrides else values),
                 **(of_control_planes if name in host.group(CONTROL_PLANE) else {}),
                 **group.hosts.get(name, {}),
+                **runtimes.get(name, {}),
             }
             for name in machines
         },
+        "runtime_hosts": runtimes,
         "etcd_hosts": {name: own for name, own in group.hosts.items() if own or name not in host.group("etcd")},
         "old_endpoints": carried_endpoint.old(seen.cluster["endpoint"], int(port), endpoint),
-        "moves": seen.cluster["endpoint"] != endpoint or proxied,
+        "moves": seen.cluster["endpoint"] != endpoint or bool(_behind_nginx(host)),
         "runtimes": list(seen.part("runtime")),
         "shown": [*group.notes, *carried.notes(seen)],
     }
-
-
-def outage(control_planes: int, services: int) -> Iterator[str]:
-    """What the clients of the API must expect. services: the etcd members that have not moved yet."""
-    if services and control_planes == 1:
-        yield (
-            "The cluster has one control plane node, so the API is down while etcd or the API server restarts: up to "
-            f"three times, for about {OUTAGE_SECONDS} s each. Pods keep running."
-        )
 
 
 def _refuse_encrypted(host: Host, values: Mapping[str, Any], edits: str) -> None:
@@ -241,7 +260,10 @@ def _seen(host: Host, found: Mapping[str, Mapping[str, Any]], own_names: Sequenc
     overrides = {name: host.hostvars[name].get(carried.OVERRIDES) or {} for name in found}
     own = {name: value for name, value in overrides.items() if value != overrides[first]}
     cluster = found[first]["cluster"]
-    return carried.Seen(found, cluster, given, own, own_names, _calico(host) if cluster["calico"] else Manifest())
+    calico = _calico(host) if cluster["calico"] else Manifest()
+    listed = (entry["address"] for name in host.group(CONTROL_PLANE) for entry in host.node_of(name)["addresses"] or ())
+    public = any(ip_address(address).is_global for address in listed if address not in own_names)
+    return carried.Seen(found, cluster, given, own, own_names, calico, public)
 
 
 def _calico(host: Host) -> Manifest:
@@ -272,6 +294,7 @@ def inventory(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any], *, 
     # without the group etcd, an empty kubeops_external_etcd would mean stacked etcd.
     plans = (
         inventory_update.add_group(source, "etcd", decided["etcd_hosts"], check=nodes.check_mode),
+        inventory_update.add_group(source, OWN_RUNTIME, decided["runtime_hosts"], check=nodes.check_mode),
         inventory_update.add_for_group(directory, CONTROL_PLANE, decided["of_control_planes"], check=nodes.check_mode),
         inventory_update.update(directory, values, edits, extra_vars.current(), check=nodes.check_mode),
     )
@@ -342,20 +365,24 @@ def due(host: Host, *, decided: Decided, read: PerHost, parts: PerHost) -> dict[
     if not (planned or decided["moves"] or decided["runtimes"] or decided["variables"]):
         return {"hosts": [], "changes": []}
     last = {"change": "run create_cluster", "reason": "as the last step, it applies the inventory and verifies"}
+    outages = [{"stage": ROLE, "host": name, **OUTAGE} for name in host.group(CONTROL_PLANE)]
     return {
         "hosts": sorted(found, key=lambda name: not (found[name].get("etcd") or {}).get("interrupted")),
-        "changes": [{"stage": "cluster_verify", "host": name, **last} for name in found],
+        "changes": [
+            *(outages if len(outages) == 1 else ()),
+            *({"stage": "cluster_verify", "host": name, **last} for name in found),
+        ],
     }
 
 
 def backup(host: Host, *, read: PerHost) -> dict[str, Any]:
-    """The backup is taken on a host that still has the service, with Kubespray's client certificate and binaries."""
+    """If a host still has the service, the backup is taken there, with Kubespray's client certificate and binaries."""
     for name, found in _machines(host, read).items():
         if service := found.get("etcd"):
             urls = [url for member in service["members"] for url in member["client_urls"]]
             client = {file: service["client"][file] for file in ("ca_file", "cert_file", "key_file")}
             return {"hosts": [name], "connection": {"endpoints": urls, **client}}
-    return {"hosts": [], "connection": {}}
+    return {"hosts": (host.group("etcd") or host.group(CONTROL_PLANE))[:1], "connection": {}}
 
 
 def member_disruption(_host: Host, dry_run: DryRun) -> Disruption | None:
@@ -369,9 +396,11 @@ def summary(host: Host) -> dict[str, Any]:
     lines = [
         f"The cluster has been taken over. Do not run Kubespray against it again. Its files are in {KEPT}.",
         "Commit the inventory's new variables.",
-        f"A kubeconfig that names one of {some(addresses)}, such as /root/.kube/config, still depends on that node.",
     ]
-    return {SHOWN: lines}
+    direct = (
+        f"A kubeconfig that names one of {some(addresses)}, such as /root/.kube/config, still depends on that node."
+    )
+    return {SHOWN: [*lines, direct] if len(addresses) > 1 and local_balancers.in_use(host) else lines}
 
 
 def etcd_member(host: Host, *, old_endpoints: Sequence[str]) -> dict[str, Any]:

@@ -116,11 +116,6 @@ def test_another_data_directory_is_kept() -> None:
         (mirror(header=True), "it has header", {carried.MIRRORS: {"quay.io": ["https://c.example"]}}),
         (mirror(capabilities=["pull"]), "capabilities", {carried.MIRRORS: {"quay.io": ["https://c.example"]}}),
         (mirror(override_path=True), "override_path", {carried.MIRRORS: {"quay.io": ["https://c.example"]}}),
-        (
-            plugin(theirs.RUNTIME, enable_cdi=True),
-            "enable_cdi (w3)",
-            {carried.OVERRIDES: {"plugins": {theirs.RUNTIME: {"enable_cdi": True}}}},
-        ),
     ],
 )
 def test_what_would_be_lost_is_refused_until_the_inventory_decides(change: Change, said: str, answer: Any) -> None:
@@ -206,3 +201,36 @@ def test_control_planes_keep_their_own_reservations() -> None:
     assert carried.control_plane_kubelet(seen()) == {}
     with pytest.raises(Refusal, match="different settings"):
         carried.control_plane_kubelet(seen(worker, ["cp1"]))
+
+
+def test_a_host_with_another_runtime_gets_its_own_overrides():
+    nvidia = {"runtimes": {"nvidia": {"options": {"BinaryName": "/usr/bin/nvidia-container-runtime"}}}}
+    found = seen(lambda node: node["runtime"]["config"]["plugins"].update(gpu=nvidia), ["w3"])
+    own = carried.own_overrides(found)
+    assert carried.variables(found)[carried.OVERRIDES] == PORTS
+    assert own == {"w3": {"plugins": {**PORTS["plugins"], "gpu": nvidia}}}
+    again = replace(found, given={**found.given, **carried.variables(found)}, own_overrides=own)
+    assert (carried.variables(again), carried.own_overrides(again)) == ({}, {})
+
+
+def test_etcds_metrics_port_is_kept_unless_it_would_become_public():
+    def metrics(node):
+        flags = node["etcd"]["flags"]
+        own = flags["advertise-client-urls"].replace("https", "http").replace("2379", "2381")
+        flags[carried.METRICS] = f"{own},http://127.0.0.1:2381"
+
+    found = seen(metrics, theirs.CONTROL_PLANES)
+    assert carried.variables(found)["kubeops_etcd_extra_args"][carried.METRICS] == "http://0.0.0.0:2381"
+    with pytest.raises(Refusal, match="public address"):
+        carried.variables(replace(found, public=True))
+    decided = seen(metrics, theirs.CONTROL_PLANES, kubeops_etcd_extra_args={carried.METRICS: "http://127.0.0.1:2381"})
+    flags = carried.variables(replace(decided, public=True))["kubeops_etcd_extra_args"]
+    assert flags[carried.METRICS] == "http://127.0.0.1:2381"
+
+
+@pytest.mark.parametrize(("tag", "etcd"), [("v3.5.16", None), ("v3.6.10", {"local": {"imageTag": "3.6.10-0"}})])
+def test_an_etcd_that_kubeadm_runs_already_gets_kubeadms_image(tag, etcd):
+    extra = {"ClusterConfiguration": {"etcd": {"local": {"imageRepository": "quay.io/coreos", "imageTag": tag}}}}
+    found = seen(lambda node: node.update(etcd=None), kubeops_kubeadm_extra=extra)
+    found = replace(found, cluster={**found.cluster, "etcd_tag": "3.5.21-0"})
+    assert carried.variables(found)["kubeops_kubeadm_extra"].get("ClusterConfiguration", {}).get("etcd") == etcd
