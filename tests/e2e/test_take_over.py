@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A cluster that Kubespray created is taken over, and then managed like any other. The tests run in this order.
 
-KUBEOPS_E2E_KUBESPRAY=LAB:INVENTORY names a lab and Kubespray's inventory. The lab has one or three control plane
-nodes, the worker w1, and an unused node w2. The bundle has the cluster's version and the next minor version. The
+KUBEOPS_E2E_KUBESPRAY=LAB:INVENTORY names a lab and Kubespray's hosts.yaml. The lab has cp1, w1, any other
+nodes, and an unused node w2. The bundle has the cluster's version and the next minor version. The
 adopted inventory and the logs stay in the lab's directory, so each test can also run alone. Use pytest -x -s.
 """
 
@@ -22,7 +22,7 @@ import pytest
 import yaml
 
 from . import kills, node_client, nodelocaldns, traffic
-from .cluster import BUNDLE, KUBEADM_EXTRA, Cluster, PlaybookRun, merged
+from .cluster import BUNDLE, KUBEADM_EXTRA, PlaybookRun, merged
 from .conftest import bundle_versions
 from .plain_kubeadm import PlainCluster
 
@@ -31,10 +31,14 @@ pytestmark = pytest.mark.skipif(
     not THEIR_INVENTORY, reason="needs a lab that Kubespray set up: KUBEOPS_E2E_KUBESPRAY=LAB:INVENTORY"
 )
 
-CONTROL_PLANES = tuple(Cluster(LAB, "").inventory_data()["all"]["children"]["control_plane"]["hosts"]) if LAB else ()
+THEIR_GROUPS = yaml.safe_load(Path(THEIR_INVENTORY).read_text())["all"]["children"] if LAB else {}
+CONTROL_PLANES, WORKERS, MEMBERS = (
+    tuple(THEIR_GROUPS.get(name, {}).get("hosts", ())) for name in ("kube_control_plane", "kube_node", "etcd")
+)
+STACKED = MEMBERS == CONTROL_PLANES
 SEVERAL_ONLY = pytest.mark.skipif(len(CONTROL_PLANES) < 3, reason="needs three control plane nodes")
 OUTAGE_SECONDS = 20
-NODES = (*CONTROL_PLANES, "w1")
+NODES = (*CONTROL_PLANES, *WORKERS)
 NEW = "w2"
 TAKE_OVER = "take_over_cluster"
 # What an operator adds to the adopted inventory: the source of packages, and what the lab's machines need.
@@ -140,7 +144,8 @@ def members(cluster: PlainCluster) -> dict[str, str]:
 
 
 def etcd_images(cluster: PlainCluster) -> set[str]:
-    return {cluster.sh(node, "grep -o 'image: .*' /etc/kubernetes/manifests/etcd.yaml") for node in CONTROL_PLANES}
+    images = "grep -o 'image: .*' /etc/kubernetes/manifests/etcd.yaml"
+    return {cluster.sh(node, images, check=STACKED) for node in CONTROL_PLANES}
 
 
 def test_the_read_only_playbooks_work_with_kubesprays_inventory(theirs: PlainCluster, tmp_path: Path) -> None:
@@ -178,13 +183,15 @@ def test_a_dry_run_shows_the_plan_and_changes_nothing(adopted: PlainCluster) -> 
     before = variables(adopted)
     run = passed(adopted, TAKE_OVER, "--check", "--diff")
     print(run.output.rpartition("\nPLAN ")[2])
-    assert "replace etcd.service" in run.output and "+kubeops_endpoint: 127.0.0.1:8443" in run.output
+    assert ("replace etcd.service" in run.output) == STACKED
+    assert ("+kubeops_endpoint: 127.0.0.1:8443" in run.output) == (before["kubeops_load_balancer"] == "local")
     assert ("stop the API up to" in run.output) == (len(CONTROL_PLANES) == 1)
     assert variables(adopted) == before
     for node in NODES:
         assert adopted.sh(node, f"ls -d /var/lib/kubeops/kubespray {PKI}/etcd", check=False) == ""
 
 
+@pytest.mark.skipif(not STACKED, reason="the members stay services")
 def test_a_member_that_does_not_start_returns_to_its_service(adopted: PlainCluster) -> None:
     """etcd rejects this value only when it starts. The next test does not need this one."""
     before, path = workloads(adopted), adopted.own_inventory / "group_vars/all.yml"
@@ -226,10 +233,11 @@ def test_the_cluster_is_taken_over(adopted: PlainCluster) -> None:
         managers = "get -n kube-system daemonset/calico-node -o jsonpath={.metadata.managedFields[*].manager}"
         assert "kubeops" in adopted.kubectl("cp1", managers).split()
         assert felix.items() <= felix_settings(adopted).items()
-    assert sorted(members(adopted)) == list(CONTROL_PLANES)
+    assert sorted(members(adopted)) == sorted(MEMBERS)
     left = "ls /etc/etcd.env /etc/kubernetes/kubelet.env /etc/kubernetes/manifests/nginx-proxy.yml"
     assert [path for node in NODES for path in adopted.sh(node, left, check=False).split()] == []
-    assert adopted.sh("cp1", "systemctl is-active etcd k8s-certs-renew.timer", check=False).split() == ["inactive"] * 2
+    units = adopted.sh("cp1", "systemctl is-active etcd k8s-certs-renew.timer", check=False).split()
+    assert units == ["inactive" if STACKED else "active", "inactive"]
     traffic.verify(adopted, NODES)
 
 
@@ -294,14 +302,16 @@ def test_the_cluster_and_etcd_are_upgraded_by_one_minor_version(adopted: PlainCl
     targets = [version for version in bundle_versions() if version.startswith(line)]
     assert targets, f"{BUNDLE} has no Kubernetes {line}x"
     before, values = etcd_images(adopted), variables(adopted)
-    pin = values[KUBEADM_EXTRA]["ClusterConfiguration"].get("etcd", {}).get("local", {}).pop("imageTag", "")
+    local = values[KUBEADM_EXTRA]["ClusterConfiguration"].get("etcd", {}).get("local", {})
+    has_newer = len({*(BUNDLE / "images").glob("*/*_etcd_*")}) > 1
+    pin = has_newer and local.pop("imageTag", "")
     (adopted.own_inventory / "group_vars/all.yml").write_text(
         yaml.safe_dump({**values, "kubeops_version": targets[-1]}, sort_keys=False)
     )
     with without_loss(adopted, "upgrade_cluster"):
         passed(adopted, "upgrade_cluster", upgrade_cluster_unpin_etcd=bool(pin))
     replace(adopted, version=targets[-1]).assert_healthy((*NODES, NEW))
-    assert len(etcd_images(adopted)) == 1 and etcd_images(adopted) != before
+    assert len(etcd_images(adopted)) == 1 and (etcd_images(adopted) != before) == has_newer
     traffic.verify(adopted, (*NODES, NEW))
 
 
@@ -314,7 +324,7 @@ def test_a_snapshot_is_restored(adopted: PlainCluster, tmp_path: Path) -> None:
     with node_client.requests(adopted, "w1", "restore_etcd"):
         passed(adopted, "restore_etcd", etcd_restore_snapshot=str(snapshot), kubeops_confirm=name)
     assert "after-the-snapshot" not in [one["metadata"]["name"] for one in items(adopted, "configmaps")]
-    traffic.verify(adopted, (*NODES, NEW))
+    traffic.verify(adopted, list(adopted.nodes("cp1")))
 
 
 def test_the_cas_are_rotated(adopted: PlainCluster) -> None:
