@@ -147,7 +147,7 @@
   ansible.builtin.include_role:
     name: kubeops.cluster.cluster_verify
   vars:
-    cluster_verify_version: "{{ __rolling_update_done.version }}"
+    cluster_verify_version: "{{ '' if ansible_check_mode else __rolling_update_done.version }}"
     # kube-proxy, CoreDNS and the kubelets have changed, so earlier pod tests do not count.
     cluster_verify_depth: "{{ upgrade_cluster_verify_depth }}"
   when: __rolling_update_verifies
