@@ -28,7 +28,7 @@ def answers(host: str) -> dict[str, Any]:
     if host not in theirs.ADDRESSES:
         found.update(kubespray=False, kubelet=None, runtime=None)
         given["node_facts"]["ansible_facts"]["kubeops_node"].update(kubernetes={"state": "absent", "evidence": []})
-    given["cert_sign"] = {"ca_certificate": "Kubespray's"}
+    given.update(cert_sign={"ca_certificate": "Kubespray's"}, stat={"stat": {"exists": True}})
     return {**given, "etcd_instance": {"condition": "due", "has_data": True, "plan": RESTART, "changed": True}}
 
 
