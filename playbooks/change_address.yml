@@ -52,7 +52,12 @@
       when: not ansible_facts | kubeops.cluster.observed_node
 
     - name: Add the new addresses to the kubelet's IP address filter
-      kubeops.cluster.node_step: {function: "create/kubespray_units.py:admit_both"}
+      kubeops.cluster.managed_files:
+        files: "{{ __kubelet_filter.files }}"
+        services: "{{ __kubelet_filter.services }}"
+      vars:
+        __kubelet_filter: "{{ lookup('kubeops.cluster.module_options', 'create/kubespray_units.py:admit_both') }}"
+      when: __kubelet_filter | length > 0
 
 - name: Nodes - use the new address
   hosts: "{{ node | default('') | kubeops.cluster.host_names }}"
@@ -91,7 +96,12 @@
       when: kubeops_cni | default('') == 'bridge'
 
     - name: Remove the old addresses from the kubelet's IP address filter
-      kubeops.cluster.node_step: {function: "create/kubespray_units.py:admit"}
+      kubeops.cluster.managed_files:
+        files: "{{ __kubelet_filter.files }}"
+        services: "{{ __kubelet_filter.services }}"
+      vars:
+        __kubelet_filter: "{{ lookup('kubeops.cluster.module_options', 'create/kubespray_units.py:admit') }}"
+      when: __kubelet_filter | length > 0
 
 - name: Kubelets - approve serving certificates for the new address
   hosts: "{{ node | default('') | kubeops.cluster.host_names }}"

@@ -133,7 +133,14 @@
   gather_facts: false
   tasks:
     - name: Add the new nodes to the kubelet's IP address filter
-      kubeops.cluster.node_step: {function: "create/kubespray_units.py:admit_joining"}
+      kubeops.cluster.managed_files:
+        files: "{{ __kubelet_filter.files }}"
+        services: "{{ __kubelet_filter.services }}"
+      vars:
+        __kubelet_filter: >-
+          {{ lookup('kubeops.cluster.module_options', 'create/kubespray_units.py:admit_joining',
+                    per_host={'plans': '__cluster_plan'}) }}
+      when: __kubelet_filter | length > 0
       ignore_unreachable: true
 
 # For add_nodes, which changes nothing else on these hosts. A new control plane node that gets no VRRP advertisements

@@ -135,7 +135,12 @@
   any_errors_fatal: true
   tasks:
     - name: Add the endpoint to the kubelet's IP address filter
-      kubeops.cluster.node_step: {function: "create/kubespray_units.py:admit"}
+      kubeops.cluster.managed_files:
+        files: "{{ __kubelet_filter.files }}"
+        services: "{{ __kubelet_filter.services }}"
+      vars:
+        __kubelet_filter: "{{ lookup('kubeops.cluster.module_options', 'create/kubespray_units.py:admit') }}"
+      when: __kubelet_filter | length > 0
 
     - name: Connect to an API server at the new endpoint
       kubeops.cluster.api_endpoint:

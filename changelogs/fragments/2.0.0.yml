@@ -112,6 +112,10 @@ major_changes:
     clusters keep what they have.
 minor_changes:
   - Adoption - the translation of a Kubespray inventory leaves out Kubespray's defaults.
+  - Kubespray - ``take_over_cluster`` accepts one control plane node, kube-vip or another load balancer, Cilium, etcd on
+    other hosts, reserved resources, hardened kubelets, ``remove_anonymous_access`` and a host's own containerd settings.
+  - Kubespray - a take-over removes nodelocaldns from the nodes' nameservers, and Calico 3.32 or later then follows
+    kube-proxy's mode. ``create_cluster`` deletes nodelocaldns when nothing uses it, also after an earlier take-over.
   - Backups - upgrades, migrations, rescues, take-overs, stops and resets take the same backup as ``backup_etcd``, with
     its encryption and targets. ``reset_cluster`` prints the command that rebuilds the cluster from it.
   - Backups - the binary ``age`` is needed only for SSH keys and age plugins.
@@ -148,6 +152,9 @@ bugfixes:
     manual edits of its DaemonSet.
   - Adoption - ``create_cluster`` installed a second flannel or Calico beside one in another namespace. It now also
     refuses field conflicts before any change, and names the settings that flannel would lose.
+  - Adoption - all hosts got the user, port and key of one. Each now keeps its own.
+  - Upgrades - anonymous access to ``cluster-info`` came back in clusters that had removed it.
+  - Upgrades - a dry run reported every node as an error, because it still had the old version.
   - Adoption - preflight refused the etcd image that ``take_over_cluster`` had asked for.
   - Advice - some errors advised to delete objects, Helm releases, images or addresses that could be in use.
   - Backups - ``remove_node``, ``replace_control_plane`` and ``reset_node`` could delete the only backups.

@@ -10,7 +10,7 @@ drop-in, which new nodes get from a control plane node. systemd applies a change
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from ....module_utils._core import paths
@@ -23,9 +23,8 @@ from ..._inventory.host_networks import host_networks
 from ..._inventory.live_settings import EXTRA, KUBELET
 from ..._inventory.model import networks_or_none, parse_endpoint
 from ..._inventory.schema import NODE_KUBELET
-from ..._run import observed
 from ..._run.host import Host, unique
-from ..._run.step import Steps, on_demand
+from ..._run.inputs import PerHost
 from . import firewall
 
 CGROUPS = "/etc/systemd/system/{unit}.service.d/20-kubeops-cgroups.conf"
@@ -94,15 +93,7 @@ def admit_both(host: Host) -> dict[str, Any] | None:
     return _admitting(sorted(unique(addresses(host), previous))) if filters_addresses(_kept(host)) else None
 
 
-def admit_joining(host: Host) -> dict[str, Any] | None:
+def admit_joining(host: Host, *, plans: PerHost) -> dict[str, Any] | None:
     """For an existing node in add_nodes, which has not been observed. Only the joining hosts have the plan."""
-    plans = (observed.raw(host.hostvars, name).get("__cluster_plan") for name in host.joining or ())
-    plan: Mapping[str, Any] = next(filter(None, plans), {})
-    return _admitting(plan["admitted"]) if plan.get("admitted") else None
-
-
-STEPS: Steps = {
-    "kubelet_addresses": on_demand("node_prep", "managed_files", admit),
-    "kubelet_addresses_both": on_demand("node_prep", "managed_files", admit_both),
-    "kubelet_addresses_joining": on_demand("node_prep", "managed_files", admit_joining),
-}
+    admitted = next(filter(None, (plans[name].get("admitted") for name in host.joining or ())), None)
+    return _admitting(admitted) if admitted else None

@@ -25,7 +25,12 @@
   when: __migrate_cluster_options | length > 0
 
 - name: Add the new pod subnet to the kubelet's IP address filter
-  kubeops.cluster.node_step: {function: "create/kubespray_units.py:admit_both"}
+  kubeops.cluster.managed_files:
+    files: "{{ __migrate_cluster_options.files }}"
+    services: "{{ __migrate_cluster_options.services }}"
+  vars:
+    __migrate_cluster_options: "{{ lookup('kubeops.cluster.module_options', 'create/kubespray_units.py:admit_both') }}"
+  when: __migrate_cluster_options | length > 0
 
 - name: Keep pods in their network, and let them reach those of the other
   kubeops.cluster.migration:

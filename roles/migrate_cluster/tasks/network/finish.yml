@@ -81,7 +81,12 @@
   when: __migrate_cluster_options | length > 0
 
 - name: Remove the old pod subnet from the kubelet's IP address filter
-  kubeops.cluster.node_step: {function: "create/kubespray_units.py:admit"}
+  kubeops.cluster.managed_files:
+    files: "{{ __migrate_cluster_options.files }}"
+    services: "{{ __migrate_cluster_options.services }}"
+  vars:
+    __migrate_cluster_options: "{{ lookup('kubeops.cluster.module_options', 'create/kubespray_units.py:admit') }}"
+  when: __migrate_cluster_options | length > 0
 
 - name: Remove the labels and objects of the migration
   kubeops.cluster.node_step:

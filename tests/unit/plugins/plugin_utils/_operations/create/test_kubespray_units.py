@@ -64,8 +64,8 @@ def test_existing_nodes_admit_a_joining_control_plane() -> None:
     assert add_nodes.filtering(node("absent", kubeops_joining=["cp2"])) == {}
     plan = add_nodes.filtering(node("absent", clusters=FILTER, kubeops_joining=["cp2"]))
     assert plan["filters"] == ["cp1", "w1"]
-    existing = host("node_prep", "w1", kubeops_joining=["cp2"], hostvars={"cp2": {"__cluster_plan": plan}})
-    assert allowed(kubespray_units.admit_joining(existing)) == ADMITTED
+    existing = host("node_prep", "w1", kubeops_joining=["cp2"])
+    assert allowed(kubespray_units.admit_joining(existing, plans={"cp2": plan})) == ADMITTED
 
 
 def test_reserved_cgroups_exist_before_the_kubelet_and_hold_the_runtime() -> None:
