@@ -21,6 +21,8 @@ from .objects import Key, Object, as_list, custom_kinds, from_answer, key, prere
 
 # kubectl's errors when an API server has just started or etcd is busy. All calls here are safe to retry.
 BUSY = ("Unable to connect", "connection refused", "unable to handle the request", "etcdserver: ", "EOF")
+# kubectl wait fails while a new definition's conditions are null (kubectl's pkg/cmd/wait/condition.go).
+NO_CONDITIONS = ".status.conditions accessor error"
 
 
 @dataclass(frozen=True)
@@ -96,7 +98,7 @@ class Kubectl:
             try:
                 return self.runner.run(argv, stdin=documents, timeout=4.0 * self.timeout).stdout
             except KubeopsError as error:
-                if any(sign in error.seen for sign in BUSY):
+                if any(sign in error.seen for sign in (*BUSY, NO_CONDITIONS)):
                     raise
                 raise LastingError(error.what, error.seen, error.fix, error.details) from error
 

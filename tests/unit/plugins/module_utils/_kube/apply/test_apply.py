@@ -116,6 +116,12 @@ def test_an_api_server_that_is_busy_is_asked_again() -> None:
     assert wrong.errors == ["never asked for"]
 
 
+def test_a_definition_without_conditions_is_awaited() -> None:
+    early = Busy("error: .status.conditions accessor error: <nil> is of the type <nil>, expected []interface{}")
+    Kubectl(cast("Any", early), "admin.conf", timeout=5).apply([DEFINITION])
+    assert not early.errors
+
+
 def test_only_objects_with_the_labels_of_the_manifest_are_removed() -> None:
     def labelled(name: str, **labels: str) -> dict[str, Any]:
         made = item("ConfigMap", name)
