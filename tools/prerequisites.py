@@ -50,6 +50,7 @@ POWERSHELL = {
     "powershell-7.6.6-hfc2019e_0.conda": "16d4f1c76bfb085a4671962883d5e0758d6e7bc89dfe5aeac6ca3d7382d1c763",
 }
 HELM = {"kubernetes-helm-4.2.0-h519d9b9_0.conda": "3ffe57d53a8e727ac8c896efad0c2cd334bda2aa9d79332a0b63beccbbff693b"}
+OPENTOFU = {"opentofu-1.11.5-ha770c72_0.conda": "e960bb0f76a530a78c50a36f9e4cbfc69c64dcf2162382a1d250afa7f8dca27b"}
 SEAWEEDFS = {"seaweedfs-4.18-hfc2019e_0.conda": "9267bfd6eaa3b3c0fd8278f28cca98b8f63c8593b1ab02b309aad26043445288"}
 # By minor version. The bundle has the current ones.
 OLD_KUBEADM = {
@@ -133,6 +134,11 @@ def weed(directory: Path) -> Path:
     return packages.from_conda_forge(SEAWEEDFS, directory / "root") / "bin/weed"
 
 
+def tofu(directory: Path) -> Path:
+    """From conda-forge."""
+    return packages.from_conda_forge(OPENTOFU, directory / "root") / "bin/tofu"
+
+
 def old_kubeadms(long_tests: bool) -> None:
     """Install them from conda-forge, as kubeadm-1.29 and so on."""
 
@@ -167,6 +173,7 @@ def install_all(long_tests: bool = True) -> bool:
         "cosign": lambda: local_program("cosign", cosign),
         "pwsh": lambda: local_program("pwsh", pwsh),
         "helm": lambda: local_program("helm", helm),
+        "tofu": lambda: local_program("tofu", tofu),
         "weed": lambda: local_program("weed", weed),
         "old versions of kubeadm": partial(old_kubeadms, long_tests),
     }
