@@ -16,6 +16,7 @@ description:
   - The manifest's Namespaces and CustomResourceDefinitions are applied first. Objects that depend on one that does not
     exist yet are planned as C(create) without a dry run.
   - Objects that disappear from a manifest are not removed from the cluster.
+  - The module refuses to change or delete an object that Argo CD manages, even with O(force_conflicts).
   - Rules of field ownership are those of
     U(https://kubernetes.io/docs/reference/using-api/server-side-apply/).
 author:

@@ -6,18 +6,20 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
 from .._core import files, paths
-from .._core.errors import KubeopsError
+from .._core.errors import KubeopsError, LastingError, Refusal
 from .._core.module_call import Call
 from .._core.plan import Plan
 from .._core.runner import Runner
+from .._kube import argo_cd
 from .._kube.api import ready_url
 from .._kube.apply import plan
 from .._kube.apply.kubectl import Kubectl
-from .._kube.apply.objects import Object, flatten, key
+from .._kube.apply.objects import Key, Object, flatten, key
 
 OPTIONS: dict[str, Any] = {
     "src": {"type": "path"},
@@ -43,8 +45,17 @@ def read_manifest(path: str | None, content: str) -> list[Object]:
 
 def observed_plan(kubectl: Kubectl, items: list[Object]) -> Plan:
     """Observe and decide."""
-    live = kubectl.live(items)
+    live = kubectl.live(items, managed_fields=True)
+    theirs = [item for item in items if argo_cd.manages(live.get(key(item)))]
+    argo_cd.refuse(_differing(kubectl, theirs, live))
     return plan.make(items, live, kubectl.dry_run(plan.ready_for_dry_run(items, live)))
+
+
+def _differing(kubectl: Kubectl, items: list[Object], live: Mapping[Key, Object]) -> list[str]:
+    try:
+        return [step.target for step in plan.make(items, live, kubectl.dry_run(items)).steps]
+    except (Refusal, LastingError):  # a conflict, or an immutable field such as a selector
+        return [str(key(item)) for item in items]
 
 
 def apply(kubectl: Kubectl, items: list[Object]) -> None:
@@ -69,7 +80,7 @@ def ensure(kubectl: Kubectl, items: list[Object], check_mode: bool) -> Plan:
 
 def remove(kubectl: Kubectl, items: list[Object], check_mode: bool) -> Plan:
     """Delete those that exist."""
-    decided = plan.make_removal(items, kubectl.live(items))
+    decided = plan.make_removal(items, kubectl.live(items, managed_fields=True))
     if decided.changed and not check_mode:
         there = {step.target for step in decided.steps}
         kubectl.delete([item for item in items if str(key(item)) in there])

@@ -28,6 +28,7 @@ REFUSED_SETTINGS = (
     "settings.rejected",
     "settings.lost",
     "manual_settings",
+    "apply.argo_cd",
     "apply.conflict",
     "network.unmanaged",
     "network.cilium",

@@ -10,6 +10,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ..._core.plan import Plan, Step
+from .. import argo_cd
 from .objects import Key, Object, comparable, custom_kinds, key
 
 SECRET_PARTS = ("data", "stringData")
@@ -51,8 +52,12 @@ def make(items: Iterable[Object], live: Mapping[Key, Object], predicted: Mapping
 
 
 def make_removal(items: Iterable[Object], live: Mapping[Key, Object]) -> Plan:
-    """Steps to delete the existing objects. An object without the manifest's labels is externally managed."""
+    """Steps to delete the existing objects. An object without the manifest's labels is externally managed.
+
+    Raises Refusal if Argo CD manages one of them.
+    """
     found = [item for item in items if key(item) in live and _labels(item) <= _labels(live[key(item)])]
+    argo_cd.refuse([str(key(item)) for item in found if argo_cd.manages(live[key(item)])])
     before = {str(key(item)): readable(comparable(live[key(item)])) for item in found}
     return Plan(tuple(Step("delete", name, "no longer needed") for name in before), before=_text(before))
 

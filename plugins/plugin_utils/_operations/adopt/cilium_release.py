@@ -15,7 +15,7 @@ from typing import Any
 from ....module_utils._core.errors import KubeopsError
 from ....module_utils._core.finding import some
 from ....module_utils._core.mappings import Leaves, leaves, merge, nested, without
-from ....module_utils._kube import api_object, workload
+from ....module_utils._kube import api_object, argo_cd, workload
 from ....module_utils._kube.api import object_path
 from ..._inventory.adoption import Adopted, Setting, holds_secret
 from ..._inventory.schema import BY_NAME
@@ -62,6 +62,8 @@ def in_cluster(session: api_session.Session) -> Found:
     name, namespace = (api_object.annotation(agents, f"meta.helm.sh/release-{key}") for key in ("name", "namespace"))
     if FLUX in (agents["metadata"].get("labels") or {}):
         return Found("Flux manages it")
+    if argo_cd.manages(agents):  # it leaves the annotations and the release of an earlier helm install
+        return Found("Argo CD manages it")
     chart = Chart(name, cilium.NAME, namespace)
     live = deploy.Deployment(session, chart, deploy.Options(0)).installed() if name else None
     if live is None or live.chart != cilium.NAME:

@@ -12,7 +12,7 @@ from typing import Any
 
 from ....module_utils._core.errors import KubeopsError
 from ....module_utils._core.plan import Plan, Step, named_diff
-from ....module_utils._kube import api_object
+from ....module_utils._kube import api_object, argo_cd
 from ....module_utils._kube.api import METADATA, object_path
 from ....module_utils._kube.apply.objects import Object, key
 from ..._run import api_session
@@ -117,24 +117,25 @@ class Deployment:
         live = self.installed()
         if live is None:
             return Plan()
-        kept = [
-            item
-            for item in helm.objects(self._chart, live.manifest)
-            if api_object.annotation(item, "helm.sh/resource-policy") == "keep"
-        ]
-        diffs = diff.between(self._chart.release, helm.objects(self._chart, live.manifest), kept, self._redact)
+        before = helm.objects(self._chart, live.manifest)
+        self._refuse_argo_cd(before)
+        kept = [item for item in before if api_object.annotation(item, "helm.sh/resource-policy") == "keep"]
+        diffs = diff.between(self._chart.release, before, kept, self._redact)
         return Plan((Step("uninstall", self._chart.release, "its state is absent"),), diffs=tuple(diffs))
 
     def _plan(self, package: Package) -> Plan:
         chart, live = self._chart, self.installed()
         if live is None:
-            return installation(chart, package, self._render(package))
+            rendered = self._render(package)
+            self._refuse_argo_cd(rendered)  # helm would adopt the objects of a release whose Secrets were deleted
+            return installation(chart, package, rendered)
         release.refuse_unsafe(chart, package, live)
         before = helm.objects(self._chart, live.manifest)
         reason = release.difference(chart, package, live)
-        missing = [] if reason else list(self._missing(before))
+        missing = [] if reason else [item for item, metadata in self._in_cluster(before) if metadata is None]
         if not reason and not missing and (live.ours or self._options.trusts_others):
             return Plan()
+        self._refuse_argo_cd(before)
         present, after = [item for item in before if item not in missing], self._render(package)
         diffs = diff.between(chart.release, present, after, self._redact)
         if missing:
@@ -163,8 +164,11 @@ class Deployment:
             self._chart, helm.template(self._chart, package, version, "--no-hooks", f"--api-versions={served}")
         )
 
-    def _missing(self, objects: list[Object]) -> Iterator[Object]:
-        """The release's objects that somebody has deleted."""
+    def _refuse_argo_cd(self, objects: list[Object]) -> None:
+        argo_cd.refuse([str(key(item)) for item, metadata in self._in_cluster(objects) if argo_cd.manages(metadata)])
+
+    def _in_cluster(self, objects: list[Object]) -> Iterator[tuple[Object, Object | None]]:
+        """Each object with its live metadata; None if it does not exist."""
         served: dict[str, Mapping[str, Any]] = {}
         for item in (candidate for candidate in objects if candidate["kind"] not in TRANSIENT):
             version = item["apiVersion"]
@@ -174,12 +178,11 @@ class Deployment:
                 served[version] = {entry["kind"]: entry for entry in listed if "/" not in entry["name"]}
             resource = served[version].get(item["kind"])
             if resource is None:
-                yield item
+                yield item, None
                 continue
             namespace = (item["metadata"].get("namespace") or self._chart.namespace) if resource["namespaced"] else ""
             path = object_path(resource["name"], key(item).name, namespace, group)
-            if self._session.request(path, accept=METADATA_OR_ALL.format("")) is None:
-                yield item
+            yield item, self._session.request(path, accept=METADATA_OR_ALL.format(""))
 
     def _act(self, package: Package | None) -> None:
         if package is None:
