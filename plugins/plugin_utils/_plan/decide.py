@@ -29,6 +29,7 @@ REFUSED_SETTINGS = (
     "settings.rejected",
     "settings.lost",
     "manual_settings",
+    "apply.argo_cd",
     "apply.conflict",
     "network.unmanaged",
     "kube_proxy.calico",
