@@ -171,7 +171,8 @@ bugfixes:
   - Diagnosis - ``repair_cluster`` removes a flag that crashes the controller managers from all of them in one run.
   - Drains - with ``upgrade_cluster_at_once=auto``, a batch could contain all replicas of a workload.
   - Drains - the last ready replica of a workload was evicted while the others were on nodes that were down, and so were
-    pods that their StatefulSet could not recreate meanwhile. Such a drain is now refused.
+    pods that their StatefulSet could not recreate meanwhile. Such a drain is now refused, after a wait if the node has
+    been down for less than six minutes.
   - Drains - a terminating pod on a dead node delayed each eviction of its single replacement.
   - Migrations - the plan names every setting of flannel that is lost, and refuses another pod subnet if no Calico IP
     pool in the old one is enabled. Every runc handler, such as ``nvidia``, gets the new cgroup driver.

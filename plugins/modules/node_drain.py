@@ -35,6 +35,9 @@ description:
   - If another replica is on a node that is down, the last ready one is never evicted. Nor is a pod that its StatefulSet
     would not recreate while that node is down. A PodDisruptionBudget that requires no pod, or that an operator manages,
     turns this off. Pods of a custom resource have this protection only if they have PersistentVolumeClaims.
+  - If the node in the way has been down for less than six minutes, the action says so, and waits for the rest of that
+    time before it cordons anything. Check mode only warns. A node that goes down during the drain extends O(timeout)
+    once, by the rest of its six minutes and half of O(timeout).
   - See U(https://kubernetes.io/docs/tasks/administer-cluster/safely-drain-node/).
 extends_documentation_fragment: kubeops.cluster.attributes.changes
 options:
@@ -213,6 +216,7 @@ control_plane:
   type: str
 """
 
+from dataclasses import asdict
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -281,14 +285,15 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
         if module.params["state"] == "recorded":
             return Plan(_record(module, client, names)).as_result()
         if module.params["state"] == "drained":
+            wait: list[str] = []
             # Removals need every volume. Otherwise the whole cluster is read only if there is a doubt.
             if module.params["removing"] or not read.surely_drainable(client, names, _accepted(module.params)):
-                _require_drainable(client, module.params, batches, transient=False)
-            return _drained(module, client, names)
-        warnings = _require_drainable(client, module.params, batches, transient=False)
+                wait = _require_drainable(module, client, batches, transient=False)[1]
+            return _drained(module, client, names, wait)
+        warnings = _require_drainable(module, client, batches, transient=False)[0]
         # Budgets of degraded storage recover with it, so they are judged after the wait.
         waits = _await_conditions(module, client, names, fresh=False) if names else []
-        _require_drainable(client, module.params, batches, transient=True)
+        waits += _require_drainable(module, client, batches, transient=True)[1]
         return Plan(warnings=(*warnings, *waits)).as_result()
 
 
@@ -297,13 +302,16 @@ def _accepted(params: dict[str, Any]) -> predict.Accepted:
 
 
 def _require_drainable(
-    client: api.ApiClient, params: dict[str, Any], batches: list[list[str]], *, transient: bool
-) -> list[str]:
-    """Raise Refusal with all blockers; returns warnings.
+    module: AnsibleModule, client: api.ApiClient, batches: list[list[str]], *, transient: bool
+) -> tuple[list[str], list[str]]:
+    """Raise Refusal with all blockers; returns warnings about the pods, and in check mode about a wait.
 
     transient: whether blockers that may clear count too, after settle_timeout. During a drain they do not: the
     eviction waits for them, and another node of the same batch may be what uses up a budget.
+
+    The action waits for a node that has just gone down, because a module cannot print anything until it ends.
     """
+    params = module.params
     accepted = _accepted(params)
     protected = () if params["abandon_local_volumes"] else params["removing"]
 
@@ -312,16 +320,20 @@ def _require_drainable(
         return seen, [*predict.blockers(seen, batches, accepted), *predict.stranded(seen, protected)]
 
     def decided(result: tuple[predict.Seen, list[predict.Blocker]]) -> bool:
-        return not result[1] or not all(blocker.passing for blocker in result[1])
+        return not result[1] or any(blocker.awaited or not blocker.passing for blocker in result[1])
 
     seen, found = clock.watch(predicted, lambda result: decided(result) or not transient, params["settle_timeout"])
-    if any(transient or not blocker.passing for blocker in found):
+    wait = predict.wait(seen, found)
+    if wait and not module.check_mode:
+        raise _refusal(found, wait=asdict(wait))
+    if not wait and any(transient or not blocker.passing for blocker in found):
         raise _refusal(found)
     abandoned = [blocker.message for blocker in predict.stranded(seen, params["removing"])]
-    return [*abandoned, *predict.warnings(seen, [name for batch in batches for name in batch], params["removing"])]
+    warnings = predict.warnings(seen, [name for batch in batches for name in batch], params["removing"])
+    return [*abandoned, *warnings], [f"the drain would wait {wait.what}. It fails if that lasts"] if wait else []
 
 
-def _refusal(found: list[predict.Blocker]) -> Refusal:
+def _refusal(found: list[predict.Blocker], **details: object) -> Refusal:
     lasting = next((blocker for blocker in found if not blocker.passing), found[0])
     shown = predict.by_variety(found)[:BLOCKERS_SHOWN]
     more = f"; and {len(found) - len(shown)} more" if len(found) > len(shown) else ""
@@ -331,7 +343,7 @@ def _refusal(found: list[predict.Blocker]) -> Refusal:
         f"{what}, so nothing was cordoned",
         seen="; ".join(blocker.message for blocker in shown) + more,
         fix="; ".join(dict.fromkeys(blocker.fix for blocker in shown)),
-        details={"blockers": [blocker.as_entry() for blocker in found]},
+        details={"blockers": [blocker.as_entry() for blocker in found], **details},
         rule=lasting.rule,
     )
 
@@ -394,11 +406,11 @@ def _record(module: AnsibleModule, client: api.ApiClient, names: list[str]) -> t
     return tuple(Step("record", name, f"it offers {text}") for name, text in records.items())
 
 
-def _drained(module: AnsibleModule, client: api.ApiClient, names: list[str]) -> dict[str, Any]:
+def _drained(module: AnsibleModule, client: api.ApiClient, names: list[str], waits: list[str]) -> dict[str, Any]:
     params = module.params
     pods = {node: read.to_evict(client, node) for node in (read.node(client, name) for name in names)}
     plans = {node.name: plan.drain(node, leaving) for node, leaving in pods.items()}
-    warnings = _await_conditions(module, client, names, fresh=True)
+    warnings = waits + _await_conditions(module, client, names, fresh=True)
     recorded = _record(module, client, names)
     limits = act.Limits(params["grace_period"], float(params["timeout"]))
     due = () if module.check_mode else names

@@ -17,7 +17,7 @@ from .cluster import FULL_ONLY, Cluster
 from .conftest import KEEP, bundle_versions, own_lab, pod_network
 from .migration import Network, said, succeeds
 from .replicas import deployment
-from .test_drain import node_drain
+from .test_drain import drain, node_drain
 from .test_many_workers import has_been_down
 from .test_migrate_cluster import started
 from .test_migrate_over_weeks import moved, pod_cidrs
@@ -111,15 +111,17 @@ def test_a_later_upgrade_catches_it_up(cluster: Cluster, version: str) -> None:
 
 
 def test_drains_keep_the_last_replicas_while_it_is_down(cluster: Cluster, tmp_path: Path) -> None:
-    """A Deployment may still get a replacement, so its drain waits. That of a StatefulSet does not begin."""
+    """A Deployment gets a replacement, for which its drain waits. That of a StatefulSet is refused in the end."""
     load.apply(cluster, DATABASE.replace("replicas: 2", "replicas: 0"))
     place(cluster, "statefulset/db", DEAD, "w1")
     place(cluster, "deployment/web", DEAD, "w2")
     since = available_since(cluster)
     stop(cluster)
     eventually(lambda: ready_replicas(cluster) == 1, 180)
-    waited = node_drain(cluster, tmp_path, "w2", "drained", timeout=30).refusals
-    assert re.search(rf"within 30 s.*last ready replica of ReplicaSet/web.* is on {DEAD}, which is down", waited)
+    waited = node_drain(cluster, tmp_path, "w2", "drained", timeout=30)
+    assert waited.rc == 0, waited.tail()
+    assert re.search(rf"Waiting up to .*last ready replica of ReplicaSet/web.* is on {DEAD}, which", said(waited))
+    drain(cluster, tmp_path, "w2", "schedulable")
     refused = node_drain(cluster, tmp_path, "w1", "drained").refusals
     assert re.search(rf"nothing was cordoned.*default/db-1 on w1 .* db-0 is on {DEAD}, which is down", refused)
     assert (available_since(cluster), ready_replicas(cluster), cordoned(cluster)) == (since, 1, [])

@@ -20,7 +20,7 @@ from ..._kube.api import ApiClient, config_map_data, object_path
 from ..._kube.drain import capacity
 from ..._kube.drain import facts as drain_facts
 from ..._kube.drain import model as drain_model
-from ..._kube.drain.read import BUDGETS, needed_in_cluster
+from ..._kube.drain.read import BUDGETS, grace, needed_in_cluster
 from ..._kube.fields import below
 from ..._kube.static_pod import image_tag
 from ..._kubeadm import by_hand, cluster_configuration, lock_record, output, own_etcd, stored_configuration
@@ -144,7 +144,7 @@ def _applications(api: state.ClusterState, *, with_capacity: bool) -> dict[str, 
         "selinux_conflicts": _selinux_conflicts(api, pods, volumes),
         "pod_networks": compatibility.installed(pods),
         "evicted_pods": dict(Counter(filter(None, map(_drained, pods)))),
-        "drain": drain_facts.summary(api.nodes(), pods, budgets, needed),
+        "drain": drain_facts.summary(api.nodes(), pods, budgets, needed, grace(api, api.nodes())),
         **({"capacity": capacity.summary(api.nodes(), pods, budgets, volumes)} if with_capacity else {}),
     }
 

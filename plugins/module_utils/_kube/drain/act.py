@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import operator
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from ..._core import clock
 from ..._core.errors import KubeopsError
@@ -31,6 +31,8 @@ class Limits:
     A workload's last ready replica waits for a replacement for at most half of the timeout: the replacement may be
     unable to start while the old pod runs, for example because they share a volume. It waits to the end if a node that
     is down has taken another replica. Operators wait for a switchover for at most a quarter of the timeout.
+
+    If a node that has gone down meanwhile is in the way at the end, the drain is extended once.
     """
 
     grace: int = -1
@@ -109,6 +111,10 @@ def evict_all(api: ApiClient, found: model.Node, limits: Limits, beside: Iterabl
         return left
 
     left = clock.watch(evict_round, operator.not_, limits.timeout, POLL_SECONDS)
+    if left and (grace := read.grace_of_drain(api, name)):
+        more = grace + limits.timeout / 2
+        left = clock.watch(evict_round, operator.not_, more, POLL_SECONDS)
+        limits = replace(limits, timeout=limits.timeout + more)
     if left:
         budgets = read.budgets_in(api, {pod.namespace for pod in left})
         fixes = [last.needed[pod.key].fix for pod in left if pod.key in last.needed and not pod.deleting]

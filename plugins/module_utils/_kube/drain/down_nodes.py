@@ -7,23 +7,46 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from datetime import datetime
 
+from ..._core import timestamps
+from .. import api_object
 from .model import Budget, Budgets, Controller, Pod, leaving
-from .storage import Volume
+from .storage import Item, Volume
 
 # Without AlwaysAllow, a replica that has lost its quorum could not be evicted.
 ALLOW_ALL = '{"spec":{"minAvailable":0,"maxUnavailable":null,"unhealthyPodEvictionPolicy":"AlwaysAllow"}}'
+# The pods of a node that is down are replaced after 300 s (plugin/pkg/admission/defaulttolerationseconds), and then
+# have to start. A node that reboots is back by then.
+GRACE_SECONDS = 360
+DOWN_TAINTS = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
 
 
 @dataclass(frozen=True)
 class Needed:
-    """A pod that no drain evicts. reason: continues "the pod". passing: another replica may still become ready."""
+    """A pod that no drain evicts.
+
+    reason: continues "the pod". passing: another replica may still become ready. down: the node that is to blame.
+    """
 
     pod: str
     node: str
     reason: str
     fix: str
     passing: bool
+    down: str = ""
+
+
+def grace_left(node: Item, now: datetime) -> int:
+    """For how many more seconds a drain waits for this Node, which is not Ready. now: by the API server's clock.
+
+    A kubelet dates its conditions by its own clock, but the controller manager dates the taints
+    (SwapNodeControllerTaint in pkg/controller/util/node of Kubernetes). The one with NoExecute may come much later.
+    """
+    added = (taint.get("timeAdded") for taint in node.get("spec", {}).get("taints", ()) if taint["key"] in DOWN_TAINTS)
+    since = min(filter(None, added), default="") or api_object.ready_condition(node).get("lastTransitionTime")
+    age = (now - timestamps.moment(since)).total_seconds() if since else GRACE_SECONDS
+    return round(min(max(GRACE_SECONDS - age, 0), GRACE_SECONDS))
 
 
 def needed(
@@ -50,7 +73,7 @@ def needed(
             if not any(budget.desired == 0 or budget.manager(pod) for budget in covering):
                 cause = f"pod {missing.name} {'is' if missing.node else 'has its volume'} on {node}, which is down"
                 fix = f"{_repair(missing, node, lost)}. {_acceptance(replicas, covering)}"
-                found.append(Needed(pod.key, pod.node, f"{what}: {cause}", fix, passing))
+                found.append(Needed(pod.key, pod.node, f"{what}: {cause}", fix, passing, node))
     return found
 
 

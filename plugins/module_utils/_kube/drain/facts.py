@@ -17,7 +17,9 @@ Items = Iterable[Mapping[str, Any]]
 _DEFAULTS = {field.name: field.default for field in dataclasses.fields(model.Pod)}
 
 
-def summary(nodes: Items, pods: Items, budgets: Items, needed: Iterable[Needed] = ()) -> dict[str, Any]:
+def summary(
+    nodes: Items, pods: Items, budgets: Items, needed: Iterable[Needed] = (), grace: Mapping[str, int] | None = None
+) -> dict[str, Any]:
     """Summarize nodes, budgets, pods that could block a drain, and pods that are their workload's only replica."""
     known = [model.budget(item) for item in budgets]
     index = model.Budgets(known)
@@ -28,6 +30,7 @@ def summary(nodes: Items, pods: Items, budgets: Items, needed: Iterable[Needed] 
         "budgets": [dataclasses.asdict(budget) for budget in known],
         "sole": [{"pod": pod.key, "node": pod.node, "owner": pod.owner} for pod in predict.sole(found)],
         "needed": [dataclasses.asdict(entry) for entry in needed],
+        "grace": dict(grace or {}),
     }
 
 
@@ -47,6 +50,7 @@ def seen(data: Mapping[str, Any]) -> Seen:
         pods=tuple(_pod(entry) for entry in data["pods"]),
         budgets=tuple(model.Budget(**entry) for entry in data["budgets"]),
         needed=tuple(Needed(**entry) for entry in data.get("needed", ())),
+        grace=data.get("grace", {}),
     )
 
 

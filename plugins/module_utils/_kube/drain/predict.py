@@ -11,10 +11,10 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ..._core.finding import ERROR, WARNING, Finding
+from ..._core.finding import ERROR, WARNING, Finding, some
 from .down_nodes import Needed
 from .model import Budget, Budgets, Node, Pod, leaving
 from .scratch import SAFE_TO_EVICT
@@ -39,9 +39,13 @@ Guarded = Iterable[tuple[Budget, Sequence[Pod]]]
 
 @dataclass(frozen=True)
 class Blocker(Finding):
-    """A reason why a node cannot be drained. It is a warning if it may clear by itself, when pods become ready."""
+    """A reason why a node cannot be drained. It is a warning if it may clear by itself, when pods become ready.
+
+    awaited: the node that causes it, if that has only just gone down.
+    """
 
     pod: str = ""
+    awaited: str = ""
 
     @property
     def passing(self) -> bool:
@@ -64,13 +68,22 @@ class Accepted:
 
 @dataclass(frozen=True)
 class Seen:
-    """The cluster as far as a drain is concerned."""
+    """The cluster as far as a drain is concerned. grace: seconds to wait for each node that has just gone down."""
 
     nodes: tuple[Node, ...]
     pods: tuple[Pod, ...]
     budgets: tuple[Budget, ...] = ()
     volumes: tuple[Volume, ...] = ()
     needed: tuple[Needed, ...] = ()
+    grace: Mapping[str, int] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class Wait:
+    """A wait for nodes that have just gone down. what: continues "wait"."""
+
+    seconds: int
+    what: str
 
 
 def blockers(seen: Seen, batches: Sequence[Sequence[str]], accepted: Accepted) -> list[Blocker]:
@@ -82,15 +95,27 @@ def blockers(seen: Seen, batches: Sequence[Sequence[str]], accepted: Accepted) -
         if not pod.finished:
             on_node.setdefault(pod.node, []).append((number, pod))
     taken = _taken(seen.pods, budgets)
+    lacking = {budget.key: pod.node for pod in seen.pods if pod.node in seen.grace for budget in budgets.covering(pod)}
     for batch in batches:
         pods = [pod for __, pod in sorted(entry for name in set(batch) for entry in on_node.get(name, ()))]
         for pod in pods:
             found += _losses(pod, accepted)
-            found += _budgets(pod, budgets.covering(pod))
+            found += _budgets(pod, budgets.covering(pod), lacking)
         found += _together(seen.nodes, batch, budgets.guarded(pods), taken)
         found += _without_devices(batch, budgets.guarded(pod for pod in pods if pod.extended), free)
     drained = {name for batch in batches for name in batch}
-    return found + [_cannot_be_spared(entry) for entry in seen.needed if entry.node in drained]
+    return found + [_cannot_be_spared(entry, seen.grace) for entry in seen.needed if entry.node in drained]
+
+
+def wait(seen: Seen, found: Sequence[Blocker]) -> Wait | None:
+    """Return the wait for nodes that may end these blockers; None if there is none, or one would remain anyway."""
+    awaiting = [blocker for blocker in found if blocker.awaited]
+    if not awaiting or not all(blocker.passing for blocker in found):
+        return None
+    names = sorted({blocker.awaited for blocker in awaiting})
+    seconds = max(seen.grace[name] for name in names)
+    reasons = some([blocker.message for blocker in awaiting])
+    return Wait(seconds, f"up to {seconds} s until {some(names)} is Ready again or its pods are replaced: {reasons}")
 
 
 def by_variety(found: Iterable[Blocker]) -> list[Blocker]:
@@ -197,9 +222,11 @@ def _blocker(rule: str, pod: Pod, message: str, fix: str, *, passing: bool = Fal
     return Blocker(rule, WARNING if passing else ERROR, message, fix, (pod.node,), pod=pod.key)
 
 
-def _cannot_be_spared(entry: Needed) -> Blocker:
+def _cannot_be_spared(entry: Needed, grace: Collection[str]) -> Blocker:
     message = f"pod {entry.pod} on {entry.node} {entry.reason}"
-    return Blocker(NODE_DOWN, WARNING if entry.passing else ERROR, message, entry.fix, (entry.node,), pod=entry.pod)
+    awaited = entry.down if entry.down in grace else ""
+    level = WARNING if entry.passing or awaited else ERROR
+    return Blocker(NODE_DOWN, level, message, entry.fix, (entry.node,), pod=entry.pod, awaited=awaited)
 
 
 def _losses(pod: Pod, accepted: Accepted) -> Iterator[Blocker]:
@@ -220,7 +247,8 @@ def _losses(pod: Pod, accepted: Accepted) -> Iterator[Blocker]:
         )
 
 
-def _budgets(pod: Pod, budgets: Sequence[Budget]) -> Iterator[Blocker]:
+def _budgets(pod: Pod, budgets: Sequence[Budget], lacking: Mapping[str, str]) -> Iterator[Blocker]:
+    """lacking: by budget, a node that has just gone down with one of its pods."""
     covering = () if pod.ignores_budgets else budgets
     if len(covering) > 1:
         yield _blocker(
@@ -233,7 +261,9 @@ def _budgets(pod: Pod, budgets: Sequence[Budget]) -> Iterator[Blocker]:
             passing=all(budget.owner for budget in covering),
         )
     elif covering and covering[0].guards(pod) and covering[0].allowed < 1:
-        yield from _no_disruption(pod, covering[0])
+        down = lacking.get(covering[0].key, "")
+        for blocker in _no_disruption(pod, covering[0]):
+            yield replace(blocker, awaited=down) if blocker.passing and down != pod.node else blocker
 
 
 def _no_disruption(pod: Pod, budget: Budget) -> Iterator[Blocker]:

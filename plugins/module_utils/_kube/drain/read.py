@@ -6,12 +6,15 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from email.utils import parsedate_to_datetime
 from functools import partial
 from itertools import islice
 from typing import Any
 from urllib.parse import quote
 
+from ..._core import clock
 from ..._core.errors import KubeopsError
+from .. import api_object
 from ..api import ApiClient, object_path
 from . import down_nodes, model, plan, predict, storage
 from .down_nodes import Needed
@@ -40,7 +43,27 @@ def observe(api: ApiClient) -> Seen:
         budgets=budgets,
         volumes=tuple(storage.local_volumes(volumes, nodes, pods)),
         needed=tuple(needed_in_cluster(api, nodes, pods, volumes, budgets)),
+        grace=grace(api, nodes),
     )
+
+
+def grace(api: ApiClient, nodes: Iterable[storage.Item]) -> dict[str, int]:
+    """Return the seconds for which a drain still waits for each of these nodes that has just gone down."""
+    down = [item for item in nodes if not api_object.is_ready(item)]
+    if not down:
+        return {}
+    date = api.persistently("GET", "/version", None, {}).headers.get("date")
+    now = parsedate_to_datetime(date) if date else clock.now()
+    return {item["metadata"]["name"]: left for item in down if (left := down_nodes.grace_left(item, now))}
+
+
+def grace_of_drain(api: ApiClient, name: str) -> int:
+    """Return the seconds for which a node that has just gone down may still hold up this drain."""
+    if not grace(api, api.each(NODES)):
+        return 0
+    seen = observe(api)
+    wait = predict.wait(seen, predict.blockers(seen, [[name]], predict.Accepted(empty_dir=True, unmanaged=True)))
+    return wait.seconds if wait else 0
 
 
 def needed_in_cluster(
@@ -72,13 +95,14 @@ def needed_among(api: ApiClient, pods: Sequence[model.Pod]) -> list[Needed]:
 
 
 def surely_drainable(api: ApiClient, names: Collection[str], accepted: predict.Accepted) -> bool:
-    """Tell from the workloads of these nodes that nothing blocks their drain for good. If not, observe() decides."""
+    """Tell from the workloads of these nodes that their drain may begin. If not, observe() decides."""
     pods = [pod for name in names for pod in leaving(api, name)]
     budgets = budgets_in(api, {pod.namespace for pod in pods})
     needed = needed_among(api, list(_pods_of_degraded_sets(api, pods)))
     seen = Seen(tuple(takers(api, names)), tuple(pods), tuple(budgets), needed=tuple(needed))
     found = predict.blockers(seen, [list(names)], accepted)
-    return all(blocker.passing for blocker in found) and not predict.depends_on_other_pods(seen)
+    doubt = not all(blocker.passing for blocker in found) or predict.depends_on_other_pods(seen)
+    return not (doubt or (found and grace(api, api.each(NODES))))
 
 
 def node(api: ApiClient, name: str) -> model.Node:
@@ -161,10 +185,11 @@ def _pinned_volumes(api: ApiClient, pod: model.Pod) -> Iterator[storage.Item]:
 
 
 def _pods_of_degraded_sets(api: ApiClient, pods: Iterable[model.Pod]) -> Iterator[model.Pod]:
-    """Read all pods of these pods' StatefulSets that lack a replica. Other controllers may still replace theirs."""
-    for namespace, owner in sorted({(pod.namespace, pod.owner) for pod in pods if pod.stateful}):
+    """Read all pods of these pods' StatefulSets that lack a replica, and of such ReplicaSets with only one left."""
+    for namespace, owner in sorted({(pod.namespace, pod.owner) for pod in pods}):
         item = owner_object(api, namespace, owner)
-        if item and item.get("status", {}).get("readyReplicas", 0) < item["spec"]["replicas"]:
+        ready = (item or {}).get("status", {}).get("readyReplicas", 0)
+        if item and ready < item["spec"]["replicas"] and (ready <= 1 or owner.startswith("StatefulSet/")):
             found = map(model.pod, api.each(selected(namespace, selector(item["spec"]))))
             yield from (pod for pod in found if pod.owner == owner)
 

@@ -18,6 +18,7 @@ from ....module_utils._etcd.quorum import quorum
 from ....module_utils._health.upgrade.assemble import CONTROL_PLANE, Seen
 from ....module_utils._kube.drain import facts as drain_facts
 from ....module_utils._kube.drain import predict
+from ....module_utils._kube.drain.down_nodes import GRACE_SECONDS
 from ....module_utils._kubeadm.by_hand import is_of_rotation
 from ....module_utils._version import skew
 from ....module_utils._version.model import component_version
@@ -156,7 +157,9 @@ def is_blocked(verdicts: Sequence[Verdict]) -> bool:
 
 def _blocker(blocker: predict.Blocker) -> Finding:
     # Temporary blockers are waited for and checked again right before the first drain.
-    return Finding("gate.drain", blocker.level, blocker.message, blocker.fix, blocker.hosts)
+    wait = f". The run waits up to {GRACE_SECONDS // 60} minutes for {blocker.awaited}, and stops if this lasts"
+    message = blocker.message + (wait if blocker.awaited else "")
+    return Finding("gate.drain", blocker.level, message, blocker.fix, blocker.hosts)
 
 
 def without_skipped(verdicts: Sequence[Verdict], skip: Mapping[str, str]) -> list[Verdict]:

@@ -36,11 +36,12 @@ def test_what_refuses(monkeypatch: pytest.MonkeyPatch, state: str, found: predic
     client: Any = None
     options = {"state": state, "delete_empty_dir": False, "evict_unmanaged": False, "settle_timeout": -1}
     options |= {"removing": [], "abandon_local_volumes": False}
+    module: Any = SimpleNamespace(params=options, check_mode=False)
     if refused:
         with pytest.raises(Refusal, match="nothing was cordoned"):
-            node_drain._require_drainable(client, options, [["w1"]], transient=state == "drainable")
+            node_drain._require_drainable(module, client, [["w1"]], transient=state == "drainable")
     else:
-        node_drain._require_drainable(client, options, [["w1"]], transient=state == "drainable")
+        node_drain._require_drainable(module, client, [["w1"]], transient=state == "drainable")
 
 
 def test_settled_fails_for_degraded_storage_and_only_warns_in_check_mode() -> None:

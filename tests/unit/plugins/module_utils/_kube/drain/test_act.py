@@ -5,6 +5,7 @@ from __future__ import annotations
 
 from contextlib import nullcontext
 from dataclasses import dataclass, field
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -40,6 +41,9 @@ class Simulated:
         return list(self.get(path).get("items", ()))
 
     items = each
+
+    def persistently(self, *_request: object) -> Any:
+        return SimpleNamespace(headers={})
 
     def get(self, path: str) -> dict[str, Any]:
         if path == "/api/v1/nodes":
