@@ -112,6 +112,7 @@ major_changes:
     clusters keep what they have.
 minor_changes:
   - Adoption - the translation of a Kubespray inventory leaves out Kubespray's defaults.
+  - Documentation - recipes for an inventory from OpenTofu's output, and for handing add-ons to Argo CD.
   - Kubespray - ``take_over_cluster`` accepts one control plane node, kube-vip or another load balancer, Cilium, etcd on
     other hosts, reserved resources, hardened kubelets, ``remove_anonymous_access`` and a host's own containerd settings.
   - Kubespray - a take-over removes nodelocaldns from the nodes' nameservers, and Calico 3.32 or later then follows
@@ -152,6 +153,9 @@ bugfixes:
     manual edits of its DaemonSet.
   - Adoption - ``create_cluster`` installed a second flannel or Calico beside one in another namespace. It now also
     refuses field conflicts before any change, and names the settings that flannel would lose.
+  - Add-ons - a run could overwrite or delete objects that Argo CD had taken over, and ``adopt_cluster`` claimed such a
+    Cilium. Runs now refuse, and Cilium stays unmanaged.
+  - Add-ons - on a busy API server, a manifest with a CustomResourceDefinition could fail with ``accessor error``.
   - Adoption - all hosts got the user, port and key of one. Each now keeps its own.
   - Upgrades - anonymous access to ``cluster-info`` came back in clusters that had removed it.
   - Upgrades - a dry run reported every node as an error, because it still had the old version.
