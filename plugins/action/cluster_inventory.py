@@ -164,8 +164,10 @@ class ActionModule(ActionBase):
             for name in hostvars
             for text in vault.texts(name, _settings(observed.raw(variables["hostvars"], name)))
         }
-        by_address = {own_address(values): values for values in (*hostvars.values(), hostvars[host])}
-        given = {node: self._connection_variables(by_address[address]) for node, address in reached.items()}
+        by_address = {own_address(values): values for values in hostvars.values()}
+        # Behind port forwarding, hosts share an address.
+        by_node = {**{name.lower(): values for name, values in hostvars.items()}, answer["node"]: hostvars[host]}
+        given = {node: self._connection_variables(by_node.get(node) or by_address[at]) for node, at in reached.items()}
         skipped = {name for login in given.values() for name in login if any(alias in vault for alias in _names(name))}
         found, shared = logins.added(found, given, skipped)
         return inventory_files.texts(without_vault.cleaned(found, secrets, skipped), shared)

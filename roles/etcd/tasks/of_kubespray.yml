@@ -46,6 +46,8 @@
   vars:
     __etcd_options: >-
       {{ lookup('kubeops.cluster.module_options', 'etcd/etcd.py:member', bundled=__etcd_bundled.needed | default([])) }}
+  # A member that an interrupted run has left down is repaired first. Each restart checks the quorum again.
+  when: __etcd_service.members | rejectattr('healthy') | list | length == 0
   register: __etcd_planned
   check_mode: true
   changed_when: ansible_check_mode and __etcd_planned.changed

@@ -52,7 +52,8 @@ def _runtime() -> dict[str, Any]:
     """Credentials do not leave the node."""
     config, logins = _toml(ownership.WRITTEN["containerd"]), []
     for section in config.get("plugins", {}).values():
-        logins += list(section.get("registry", {}).pop("configs", ()))
+        registry = section.get("registry", {})
+        logins += [name.rpartition("://")[2] for key in ("configs", "auths") for name in registry.pop(key, ())]
     hosts = {path.parent.name: _toml(str(path)) for path in sorted(Path(CERTS_DIR).glob("*/hosts.toml"))}
     registries = {
         name: {

@@ -98,7 +98,7 @@ class Seen:
 
     given: the inventory's variables, as a control plane node has them. own_overrides: the value of OVERRIDES on the
     hosts that have another one. own_names: the names and addresses of the control plane nodes. public: one of them
-    also has another address, which is public.
+    also has another address, which is public. proxied: some nodes have nginx-proxy.
     """
 
     found: Mapping[str, Values]
@@ -108,6 +108,7 @@ class Seen:
     own_names: Sequence[str] = ()
     calico: carried_network.Manifest = field(default_factory=carried_network.Manifest)
     public: bool = False
+    proxied: bool = False
 
     def value(self, name: str) -> Any:
         """A variable, or its default."""
@@ -202,7 +203,7 @@ def _refuse_uneven_filter(seen: Seen) -> None:
 
 def _endpoint(seen: Seen) -> dict[str, Any]:
     given, port = str(seen.value("kubeops_endpoint")), int(seen.value("kubeops_api_port"))
-    wanted = carried_endpoint.variables(given, port, seen.own_names)
+    wanted = carried_endpoint.variables(given, port, seen.own_names, proxied=seen.proxied)
     endpoint = wanted.get("kubeops_endpoint", given)
     return {**wanted, **carried_endpoint.cilium(seen.given, seen.cluster["endpoint"], port, endpoint)}
 

@@ -24,11 +24,14 @@ LOCAL_HOSTS = ("localhost", LOOPBACK)
 AUTOMATIC = "auto"
 
 
-def variables(endpoint: str, api_port: int, control_planes: Collection[str]) -> dict[str, Any]:
-    """A load balancer stays. A single node's API server is replaced. control_planes: their names and addresses."""
+def variables(endpoint: str, api_port: int, control_planes: Collection[str], *, proxied: bool) -> dict[str, Any]:
+    """Local load balancers replace nginx-proxy, or a single node's API server. Otherwise the load balancer stays.
+
+    control_planes: their names and addresses. proxied: some nodes have nginx-proxy.
+    """
     address, port = parse_endpoint(endpoint) or ("", 0)
     single = address in (*LOCAL_HOSTS, *control_planes) and port == api_port
-    return dict(LOCAL_BALANCER) if single else {}
+    return dict(LOCAL_BALANCER) if single or (proxied and address != LOOPBACK) else {}
 
 
 def old(published: str, api_port: int, endpoint: str) -> list[str]:

@@ -119,11 +119,18 @@ def _variables(host: Host, name: str, service: Values) -> dict[str, Any]:
         "etcd_name": given.get("etcd_name") or (flags["name"] if has_namesake else name),
         "etcd_data_dir": flags["data-dir"].rstrip("/"),
         "etcd_version": given.get("etcd_version") or (None if from_bundle else service["version"]),
+        "etcd_metrics_port": given.get("etcd_metrics_port") or _metrics_port(flags),
         SETTINGS: {**settings(flags), **(given.get(SETTINGS) or {})},
     }
     usual = given.get("kubeops_node_ip") or cluster_nodes([name], host.hostvars)[0]["address"]
     defaults = {"etcd_address": usual, "etcd_name": name, "etcd_data_dir": paths.ETCD_DATA, SETTINGS: {}}
     return {key: value for key, value in wanted.items() if value != given.get(key, defaults.get(key))}
+
+
+def _metrics_port(flags: Mapping[str, str]) -> int | None:
+    """Checks and rescues read the member's metrics there. None for the role's default."""
+    port = urlsplit(flags.get(carried.METRICS, "").rpartition(",")[2]).port
+    return None if port == access.METRICS_PORT else port
 
 
 def settings(flags: Mapping[str, str]) -> dict[str, str]:

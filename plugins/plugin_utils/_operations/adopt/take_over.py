@@ -204,6 +204,7 @@ def decide(host: Host, *, read: PerHost) -> Decided:
     of_control_planes = _of_control_planes(host, seen)
     runtimes = {name: {carried.OVERRIDES: own} for name, own in carried.own_overrides(seen).items()}
     for own in (*group.hosts.values(), *runtimes.values()):
+        _refuse_first(_credentials(own), "take_over.inventory")
         _refuse_encrypted(host, own, inventory_update.instructions(own, seen.given))
     shared = {name: value for name, value in values.items() if name != carried.OVERRIDES}
     port, endpoint = host.setting("kubeops_api_port"), values.get("kubeops_endpoint", host.get("kubeops_endpoint"))
@@ -263,7 +264,7 @@ def _seen(host: Host, found: Mapping[str, Mapping[str, Any]], own_names: Sequenc
     calico = _calico(host) if cluster["calico"] else Manifest()
     listed = (entry["address"] for name in host.group(CONTROL_PLANE) for entry in host.node_of(name)["addresses"] or ())
     public = any(ip_address(address).is_global for address in listed if address not in own_names)
-    return carried.Seen(found, cluster, given, own, own_names, calico, public)
+    return carried.Seen(found, cluster, given, own, own_names, calico, public, bool(_behind_nginx(host)))
 
 
 def _calico(host: Host) -> Manifest:
@@ -281,6 +282,10 @@ def _variable_problems(host: Host, seen: carried.Seen, values: Mapping[str, Any]
     for name in (variable for variable in values if variable != carried.OVERRIDES):
         own = [node for node in _nodes(host) if host.hostvars[node].get(name) != seen.given.get(name)]
         yield own, f"{name} must change, but {some(own)} has its own value", "set it only for all hosts"
+    yield from _credentials(values)
+
+
+def _credentials(values: Mapping[str, Any]) -> Iterator[tuple[Any, str, str]]:
     secret = [name for name, value in values.items() if adoption.holds_secret(value)]
     yield secret, f"{some(secret)} would contain credentials", "add that setting to the variable, in Ansible Vault"
 

@@ -110,7 +110,9 @@ def beside_kubeadm(observed: Observed, __: Thresholds) -> Iterator[Finding]:
             "groups.etcd_beside_kubeadm",
             ERROR,
             f"these hosts are in both groups, but kubeadm reserves their etcd_data_dir, {ETCD_DATA}, for stacked etcd",
-            f"empty the group etcd to use stacked etcd, or write etcd_data_dir: {ETCD_BESIDE}",
+            f"write etcd_data_dir: {ETCD_BESIDE} for only these hosts"
+            if observed.cluster_exists
+            else f"empty the group etcd to use stacked etcd, or write etcd_data_dir: {ETCD_BESIDE}",
             hosts=tuple(taken),
             variable="group",
             value="control_plane, etcd",

@@ -23,7 +23,14 @@ PUBLISHED = "10.8.0.2:6443"
     ],
 )
 def test_only_a_single_api_server_is_replaced(endpoint, expected):
-    assert carried_endpoint.variables(endpoint, 6443, ["cp1", "10.8.0.2"]) == expected
+    assert carried_endpoint.variables(endpoint, 6443, ["cp1", "10.8.0.2"], proxied=False) == expected
+
+
+@pytest.mark.parametrize(
+    ("endpoint", "expected"), [("10.8.0.9:6443", LOCAL), ("lb:443", LOCAL), ("127.0.0.1:9443", {})]
+)
+def test_nodes_with_nginx_proxy_keep_a_load_balancer_of_their_own(endpoint, expected):
+    assert carried_endpoint.variables(endpoint, 6443, ["cp1", "10.8.0.2"], proxied=True) == expected
 
 
 def test_a_load_balancer_is_not_among_the_old_endpoints():
