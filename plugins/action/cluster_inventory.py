@@ -41,6 +41,7 @@ from ..plugin_utils._run.host import of_task
 from ..plugin_utils._run.vault import Vault
 
 MODULE = "kubeops.cluster.cluster_inventory"
+CREATE = "create_cluster"
 OPTIONS = {
     "dest": {"type": "path", "required": True},
     "source": {"type": "str", "choices": ["cluster", "inventory"], "default": "cluster"},
@@ -86,7 +87,9 @@ class ActionModule(ActionBase):
         vault = Vault(of_task(self, variables))
         reader = kubespray_variables.Reader(self._templar, variables, vault)
         if options["source"] == "inventory":
-            return self._write({**result, "control_plane": ""}, dest, lambda: translated(variables, reader))
+            return self._write(
+                {**result, "control_plane": "", "next": CREATE}, dest, lambda: translated(variables, reader)
+            )
         # Another host, such as one for the virtual address, may lead to a control plane node, too.
         listed = kubespray.control_planes(variables["groups"])
         hosts = sorted(variables["ansible_play_hosts"], key=lambda name: name not in listed)
@@ -98,8 +101,9 @@ class ActionModule(ActionBase):
             return several_lines.shown({**result, **answer, **why})
         theirs = {name: reader.of_host(name) for name in listed}
         cilium = cilium_release.observe(nodes) if answer["network"] == "cilium" else None
+        known = {"control_plane": host, "next": "take_over_cluster" if answer.get("kubespray") else CREATE}
         return self._write(
-            {**result, "control_plane": host}, dest, lambda: self._files(answer, host, variables, theirs, vault, cilium)
+            {**result, **known}, dest, lambda: self._files(answer, host, variables, theirs, vault, cilium)
         )
 
     def _for_repair(self, nodes: ControlPlanes, dest: Path, variables: Mapping[str, Any], vault: Vault) -> str:

@@ -24,5 +24,7 @@
 
 - name: Result - show the next step
   ansible.builtin.debug:
-    msg: "See what would change: ansible-playbook -i {{ __adopt_cluster_result.dest }} kubeops.cluster.create_cluster --check --diff"
+    msg: >-
+      See what would change: ansible-playbook -i {{ __adopt_cluster_result.dest }}
+      kubeops.cluster.{{ __adopt_cluster_result.next }} --check --diff
   run_once: true

@@ -9,6 +9,7 @@ sets already takes precedence. Anything else is refused.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
@@ -25,7 +26,7 @@ from ....module_utils._operations.take_over.kubelet import filters_addresses
 from ....module_utils._version.version import numbers
 from ..._inventory.etcd_pin import etcd_pin
 from ..._inventory.live_settings import ETCD_FLAGS, EXTRA, FEATURE_GATES, KUBELET
-from ..._inventory.schema import BY_NAME, NODE_KUBELET
+from ..._inventory.schema import BY_NAME
 from ..create.dns import CACHE
 from . import carried_endpoint, carried_network
 
@@ -47,7 +48,7 @@ KUBELET_DEFAULTS: Values = {
     "nodeStatusUpdateFrequency": "10s", "podPidsLimit": -1, "readOnlyPort": 0, "rotateCertificates": True,
     "staticPodPath": paths.MANIFESTS,
 }  # fmt: skip
-# Kubespray's sample inventory suggests other amounts for the control plane nodes.
+# These often depend on a node's size or role.
 RESERVATIONS = ("kubeReserved", "systemReserved")
 # kubeadm chooses between them on each node.
 RESOLVERS = ("/etc/resolv.conf", "/run/systemd/resolve/resolv.conf")
@@ -83,11 +84,11 @@ ETCD_OF_NODE = (
     "initial-cluster", "initial-cluster-state", "initial-cluster-token", "trusted-ca-file", "cert-file", "key-file",
     "peer-trusted-ca-file", "peer-cert-file", "peer-key-file",
 )  # fmt: skip
-# Of etcd, or of kubeadm. Later etcd versions refuse to start with some of these flags.
+# Of etcd, kubeadm or Kubespray. Later etcd versions refuse to start with some of these flags.
 ETCD_DEFAULTS = {
     "client-cert-auth": "true", "peer-client-cert-auth": "true", "proxy": "off", "metrics": "basic",
     "log-level": "info", "max-snapshots": "5", "max-wals": "5", "max-request-bytes": "1572864",
-    "quota-backend-bytes": "2147483648", "experimental-initial-corrupt-check": "true",
+    "quota-backend-bytes": "2147483648", "experimental-initial-corrupt-check": "true", "enable-v2": "true",
     "experimental-watch-progress-notify-interval": "5s",
 }  # fmt: skip
 
@@ -144,8 +145,8 @@ def notes(seen: Seen) -> Iterator[str]:
     yield from _unit_notes(seen) if seen.part("kubelet") else ()
     if any(_metrics(seen, member["flags"]) for member in seen.part("etcd").values()):
         yield "etcd will serve its metrics at all addresses of its node."
-    if differing := list(own_overrides(seen)):
-        yield f"containerd keeps its own settings on {some(differing)}. New nodes get those that all nodes have."
+    if differing := list({**own_overrides(seen), **own_reservations(seen)}):
+        yield f"New nodes do not get the containerd settings or reserved resources that only {some(differing)} has."
     runtimes = seen.part("runtime").values()
     if any(path[-1] == "base_runtime_spec" for runtime in runtimes for path in leaves(runtime["config"])):
         yield "The nodes keep /etc/containerd/cri-base.json, which limits open files. New nodes have no such file."
@@ -211,11 +212,14 @@ def _endpoint(seen: Seen) -> dict[str, Any]:
 def _kubelet(seen: Seen) -> dict[str, Any]:
     if not seen.part("kubelet"):
         return {}
-    by_host = {host: _kubelet_fields(kubelet) for host, kubelet in seen.part("kubelet").items()}
-    workers = [fields for host, fields in by_host.items() if host not in seen.part("cluster")]
-    for host in (name for name in seen.part("cluster") if workers and name in by_host):
-        others = {path: value for path, value in by_host[host].items() if path[0] not in RESERVATIONS}
-        by_host[host] = {**others, **_reserved(workers[0])}
+    usual = _usual_reservations(seen)
+    by_host = {
+        host: {
+            **{path: value for path, value in _kubelet_fields(found).items() if path[0] not in RESERVATIONS},
+            **usual,
+        }
+        for host, found in seen.part("kubelet").items()
+    }
     fields = agreed(
         by_host, seen.value(KUBELET), KUBELET, ", and those for single nodes in kubeops_node_kubelet_config"
     )
@@ -233,21 +237,30 @@ def _kubelet(seen: Seen) -> dict[str, Any]:
     return {**own, KUBELET: config, **sysctls}
 
 
-def control_plane_kubelet(seen: Seen) -> dict[str, Any]:
-    """kubeops_node_kubelet_config for the control plane nodes, if they reserve other resources than the workers."""
-    by_host = {host: _reserved(_kubelet_fields(kubelet)) for host, kubelet in seen.part("kubelet").items()}
-    control_planes = {host: fields for host, fields in by_host.items() if host in seen.part("cluster")}
-    workers = [fields for host, fields in by_host.items() if host not in control_planes]
-    if not (control_planes and workers):
-        return {}
-    decided = merge(seen.value(KUBELET), seen.value(NODE_KUBELET))
-    own = agreed(control_planes, decided, NODE_KUBELET)
-    shared = {path: value for path, value in workers[0].items() if path not in leaves(decided)}
-    return nested({path: own.get(path, "0") for path in {**shared, **own} if own.get(path) != shared.get(path)})
+def own_reservations(seen: Seen) -> dict[str, dict[str, Any]]:
+    """kubeops_node_kubelet_config for each host that reserves other amounts than most workers."""
+    usual, decided = _usual_reservations(seen), leaves(seen.value(KUBELET))
+    differing = {
+        host: {path: own.get(path, "0") for path in {**usual, **own} if own.get(path) != usual.get(path)}
+        for host, own in _reservations(seen).items()
+    }
+    wanted = {host: without(nested(own), decided) for host, own in differing.items()}
+    return {host: fields for host, fields in wanted.items() if fields}
 
 
-def _reserved(fields: Leaves) -> Leaves:
-    return {path: value for path, value in fields.items() if path[0] in RESERVATIONS}
+def _reservations(seen: Seen) -> dict[str, Leaves]:
+    return {
+        host: {path: value for path, value in _kubelet_fields(found).items() if path[0] in RESERVATIONS}
+        for host, found in seen.part("kubelet").items()
+    }
+
+
+def _usual_reservations(seen: Seen) -> Leaves:
+    """Those that new nodes get."""
+    by_host = _reservations(seen)
+    workers = [fields for host, fields in by_host.items() if host not in seen.part("cluster")]
+    counted = Counter(tuple(fields.items()) for fields in workers or by_host.values())
+    return dict(max(counted, key=counted.__getitem__, default=()))
 
 
 def _kubelet_fields(found: Values) -> Leaves:

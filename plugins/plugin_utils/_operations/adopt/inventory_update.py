@@ -103,23 +103,6 @@ def update(directory: str, values: Mapping[str, Any], edits: str, overridden: Co
     return Plan((step,), diffs=(named_diff(str(path), old, new),))
 
 
-def add_for_group(directory: str, group: str, values: Mapping[str, Any], *, check: bool) -> Plan:
-    """Create the group's file of variables. Raises Refusal if it has one: the user has to make the edits."""
-    if not values:
-        return Plan()
-    path, text = Path(directory, "group_vars", f"{group}.yml").resolve(), f"{HEADING}\n{inventory_files.dump(values)}"
-    try:
-        _require_effect(path.with_name(Path(inventory_files.VARIABLES).name), [])
-        if any(other.name.partition(".")[0] == group for other in path.parent.iterdir()):
-            raise ValueError("the group already has variables")
-    except ValueError as error:
-        raise refusal(str(path), str(error), inventory_files.dump(values), f"the group {group}") from error
-    if not check:
-        files.write_atomic(str(path), text, mode=0o644)
-    step = Step("create", str(path), f"it needs {', '.join(values)}")
-    return Plan((step,), diffs=(named_diff(str(path), "", text),))
-
-
 def group_text(group: str, hosts: Mapping[str, Any]) -> str:
     """A group at the top level of an inventory, where it adds to any other definition of that group."""
     return inventory_files.dump({group: {"hosts": hosts}})

@@ -14,6 +14,7 @@ from urllib.parse import urlsplit
 
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.finding import some
+from ....module_utils._core.mappings import leaves, merge, without
 from ....module_utils._core.plan import Plan
 from ....module_utils._etcd import access
 from ....module_utils._kube.kubeconfig import is_loopback
@@ -52,8 +53,8 @@ OUTAGE = {
     "change": "stop the API up to three times, for up to 20 s each",
     "reason": "this is the only control plane node; pods keep running",
 }
-# For the hosts whose containerd has settings that the others lack.
-OWN_RUNTIME = "own_containerd_settings"
+# The group of hosts whose containerd or kubelet has settings that the others lack.
+OWN_SETTINGS = "own_node_settings"
 # The variables that carried.py may read or set.
 VARIABLES = (*BY_NAME, *carried.ROLE_DEFAULTS, *carried.ETCD_VARIABLES)
 
@@ -61,16 +62,15 @@ VARIABLES = (*BY_NAME, *carried.ROLE_DEFAULTS, *carried.ETCD_VARIABLES)
 class Decided(TypedDict):
     """variables: the inventory's new ones. facts: by host, those that put them into effect.
 
-    etcd_hosts: those that the group etcd lacks, or that lack variables, with these. runtime_hosts: the same for
-    OWN_RUNTIME.
+    etcd_hosts: those that the group etcd lacks, or that lack variables, with these. own_settings: the same for
+    OWN_SETTINGS.
     """
 
     variables: dict[str, Any]
-    of_control_planes: dict[str, Any]
     edits: str
     facts: dict[str, dict[str, Any]]
     etcd_hosts: dict[str, dict[str, Any]]
-    runtime_hosts: dict[str, dict[str, Any]]
+    own_settings: dict[str, dict[str, Any]]
     old_endpoints: list[str]
     moves: bool
     runtimes: list[str]
@@ -201,27 +201,24 @@ def decide(host: Host, *, read: PerHost) -> Decided:
     _refuse_first(_variable_problems(host, seen, values), "take_over.inventory")
     edits = inventory_update.instructions(values, seen.given)
     _refuse_encrypted(host, values, edits)
-    of_control_planes = _of_control_planes(host, seen)
-    runtimes = {name: {carried.OVERRIDES: own} for name, own in carried.own_overrides(seen).items()}
-    for own in (*group.hosts.values(), *runtimes.values()):
+    of_hosts = _of_hosts(host, seen)
+    for own in (*group.hosts.values(), *of_hosts.values()):
         _refuse_first(_credentials(own), "take_over.inventory")
         _refuse_encrypted(host, own, inventory_update.instructions(own, seen.given))
     shared = {name: value for name, value in values.items() if name != carried.OVERRIDES}
     port, endpoint = host.setting("kubeops_api_port"), values.get("kubeops_endpoint", host.get("kubeops_endpoint"))
     return {
         "variables": values,
-        "of_control_planes": of_control_planes,
         "edits": edits,
         "facts": {
             name: {
                 **(shared if name in seen.own_overrides else values),
-                **(of_control_planes if name in host.group(CONTROL_PLANE) else {}),
                 **group.hosts.get(name, {}),
-                **runtimes.get(name, {}),
+                **of_hosts.get(name, {}),
             }
             for name in machines
         },
-        "runtime_hosts": runtimes,
+        "own_settings": of_hosts,
         "etcd_hosts": {name: own for name, own in group.hosts.items() if own or name not in host.group("etcd")},
         "old_endpoints": carried_endpoint.old(seen.cluster["endpoint"], int(port), endpoint),
         "moves": seen.cluster["endpoint"] != endpoint or bool(_behind_nginx(host)),
@@ -244,15 +241,20 @@ def _refuse_encrypted(host: Host, values: Mapping[str, Any], edits: str) -> None
         raise inventory_update.refusal("the inventory", reason, secret_text.hidden(edits, secrets))
 
 
-def _of_control_planes(host: Host, seen: carried.Seen) -> dict[str, Any]:
-    """The new variables of that group, over which a host's own value would take precedence."""
-    fields = carried.control_plane_kubelet(seen)
-    own = [name for name in host.group(CONTROL_PLANE) if fields and NODE_KUBELET in host.hostvars[name]]
-    if own:
-        edits = inventory_update.instructions({NODE_KUBELET: fields}, {})
-        reason = f"{some(own)} already has {NODE_KUBELET}"
-        raise inventory_update.refusal("the inventory", reason, edits, f"the group {CONTROL_PLANE}")
-    return {NODE_KUBELET: fields} if fields else {}
+def _of_hosts(host: Host, seen: carried.Seen) -> dict[str, dict[str, Any]]:
+    """The variables in which hosts differ. Raises Refusal if one has a value that would take precedence."""
+    found: dict[str, dict[str, Any]] = {
+        name: {carried.OVERRIDES: own} for name, own in carried.own_overrides(seen).items()
+    }
+    for name, fields in carried.own_reservations(seen).items():
+        given = host.hostvars[name].get(NODE_KUBELET)
+        lacking = without(fields, leaves(given or {}))
+        if lacking and given is not None:
+            edits = inventory_update.instructions({NODE_KUBELET: merge(given, lacking)}, {NODE_KUBELET: given})
+            raise inventory_update.refusal("the inventory", f"{name} already has {NODE_KUBELET}", edits, name)
+        if lacking:
+            found.setdefault(name, {})[NODE_KUBELET] = lacking
+    return found
 
 
 def _seen(host: Host, found: Mapping[str, Mapping[str, Any]], own_names: Sequence[str]) -> carried.Seen:
@@ -295,12 +297,11 @@ def inventory(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any], *, 
     first = host.hostvars[host.group(CONTROL_PLANE)[0]]
     directory, source = (str(first.get(name) or "") for name in ("inventory_dir", "inventory_file"))
     values, edits = decided["variables"], decided["edits"]
-    # The groups come first. Once all hosts have a value, a repeated run no longer sees that a group's differs. And
+    # The groups come first. Once all hosts have a value, a repeated run no longer sees that a host's differs. And
     # without the group etcd, an empty kubeops_external_etcd would mean stacked etcd.
     plans = (
         inventory_update.add_group(source, "etcd", decided["etcd_hosts"], check=nodes.check_mode),
-        inventory_update.add_group(source, OWN_RUNTIME, decided["runtime_hosts"], check=nodes.check_mode),
-        inventory_update.add_for_group(directory, CONTROL_PLANE, decided["of_control_planes"], check=nodes.check_mode),
+        inventory_update.add_group(source, OWN_SETTINGS, decided["own_settings"], check=nodes.check_mode),
         inventory_update.update(directory, values, edits, extra_vars.current(), check=nodes.check_mode),
     )
     steps, diffs = (step for part in plans for step in part.steps), (diff for part in plans for diff in part.diffs)

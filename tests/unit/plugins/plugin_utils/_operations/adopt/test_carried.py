@@ -191,16 +191,20 @@ def test_an_address_filter_is_announced_and_must_be_on_the_control_planes() -> N
         carried.variables(seen(filtered, ["w3"]))
 
 
-def test_control_planes_keep_their_own_reservations() -> None:
+def test_hosts_keep_their_own_reservations_and_new_ones_get_a_workers() -> None:
     worker = kubelet(kubeReserved={**theirs.RESERVED, "memory": "1Gi"}, systemReserved={"cpu": "1"})
-    found = seen(worker, ["w3"])
-    shared, own = carried.variables(found)[carried.KUBELET], carried.control_plane_kubelet(found)
+    found = seen(worker, ["w3", "cp1"])
+    found.found["cp1"]["kubelet"] = theirs.kubelet("cp1", kubeReserved={**theirs.RESERVED, "memory": "2Gi"})
+    shared, own = carried.variables(found)[carried.KUBELET], carried.own_reservations(found)
     assert (shared["kubeReserved"]["memory"], shared["systemReserved"]) == ("1Gi", {"cpu": "1"})
-    assert own == {"kubeReserved": {"memory": theirs.RESERVED["memory"]}, "systemReserved": {"cpu": "0"}}
-    assert carried.control_plane_kubelet(seen(worker, ["w3"], kubeops_node_kubelet_config=own)) == {}
-    assert carried.control_plane_kubelet(seen()) == {}
-    with pytest.raises(Refusal, match="different settings"):
-        carried.control_plane_kubelet(seen(worker, ["cp1"]))
+    assert {host: fields["kubeReserved"] for host, fields in own.items()} == {
+        "cp0": {"memory": theirs.RESERVED["memory"]},
+        "cp1": {"memory": "2Gi"},
+        "cp2": {"memory": theirs.RESERVED["memory"]},
+    }
+    assert own["cp0"]["systemReserved"] == {"cpu": "0"}
+    assert carried.own_reservations(replace(found, given={**found.given, carried.KUBELET: shared})) == {}
+    assert carried.own_reservations(seen()) == {}
 
 
 def test_a_host_with_another_runtime_gets_its_own_overrides():

@@ -87,15 +87,3 @@ def test_the_instructions_do_not_repeat_current_values() -> None:
     assert inventory_update.instructions(values, given) == (
         "# Set:\netcd: {}\n# Merge into the current value:\nextra:\n  new: 1\n# Remove:\n- extra.dns.tag\n"
     )
-
-
-def test_a_group_gets_a_new_file_but_keeps_an_existing_one(tmp_path: Path) -> None:
-    path = tmp_path / "group_vars/control_plane.yml"
-    path.parent.mkdir()
-    path.with_name("all.yml").touch()
-    assert inventory_update.add_for_group(str(tmp_path), "control_plane", {"a": 1}, check=True).changed
-    assert not path.exists()
-    inventory_update.add_for_group(str(tmp_path), "control_plane", {"a": 1}, check=False)
-    with pytest.raises(Refusal, match="cannot write"):
-        inventory_update.add_for_group(str(tmp_path), "control_plane", {"a": 2}, check=False)
-    assert path.read_text().endswith("\na: 1\n")
