@@ -170,7 +170,8 @@ def test_the_cluster_is_adopted(theirs: PlainCluster, adopted: PlainCluster) -> 
     with without_loss(theirs, "adopt_cluster"):
         passed(theirs, "adopt_cluster", adopt_cluster_dest=str(adopted.own_inventory))
     assert variables(adopted)["kubeops_external_etcd"]["on_nodes"]
-    edit(adopted, {name: value for name, value in adopted.inventory_vars().items() if name in FROM_LAB})
+    needed = {*FROM_LAB} if STACKED else {*FROM_LAB} - {KUBEADM_EXTRA}  # it pins the image of stacked etcd
+    edit(adopted, {name: value for name, value in adopted.inventory_vars().items() if name in needed})
 
 
 def test_pods_reach_each_other_and_a_service(adopted: PlainCluster) -> None:
