@@ -42,7 +42,7 @@
       register: __take_over_found
 
     - name: Variables of cni
-      ansible.builtin.include_role:
+      ansible.builtin.include_role: &network
         {name: kubeops.cluster.cni, tasks_from: variables, public: true, rolespec_validate: false}
 
     - name: Result - turn the settings into variables
@@ -386,6 +386,9 @@
       when: kubeops_cni | default('') == 'cilium'
       run_once: true
       block:
+        - name: Variables of cni
+          ansible.builtin.include_role: *network
+
         - name: Variables of the test pods
           ansible.builtin.include_role: {name: kubeops.cluster.cluster_verify, tasks_from: variables, public: true}
 
