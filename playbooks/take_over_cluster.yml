@@ -369,6 +369,23 @@
       kubeops.cluster.static_pods: {state: refreshed, names: []}
       when: inventory_hostname in groups['control_plane']
 
+# The rollout replaces only the agents of the play's hosts.
+- name: Cilium - use the new endpoint, one node at a time
+  hosts: *nodes
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Variables of cni
+      ansible.builtin.include_role: *network
+
+    - name: Variables of the test pods
+      ansible.builtin.include_role: {name: kubeops.cluster.cluster_verify, tasks_from: variables, public: true}
+
+    - name: Deploy Cilium's chart
+      kubeops.cluster.node_step: {function: "charts/cilium_rollout.py:apply"}
+      run_once: true
+      when: kubeops_cni | default('') == 'cilium'
+
 - name: Cluster - use the new endpoint, and take a snapshot
   hosts: *control_planes
   gather_facts: false
@@ -381,19 +398,6 @@
     - name: Update the ConfigMaps
       kubeops.cluster.node_step: {function: "nodes/endpoint.py:cluster"}
       run_once: true
-
-    - name: Point Cilium at the new endpoint, one node at a time
-      when: kubeops_cni | default('') == 'cilium'
-      run_once: true
-      block:
-        - name: Variables of cni
-          ansible.builtin.include_role: *network
-
-        - name: Variables of the test pods
-          ansible.builtin.include_role: {name: kubeops.cluster.cluster_verify, tasks_from: variables, public: true}
-
-        - name: Deploy Cilium's chart
-          kubeops.cluster.node_step: {function: "charts/cilium_rollout.py:apply"}
 
     - name: Point Calico at the new endpoint
       kubeops.cluster.take_over:
