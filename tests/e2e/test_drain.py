@@ -88,7 +88,7 @@ def stop_beside_a_replica(cluster: Cluster) -> None:
 @FULL_ONLY
 def test_a_drain_waits_for_a_worker_that_is_briefly_down(cluster: Cluster, tmp_path: Path) -> None:
     expected = r" up to \d+ s until w2 is Ready again .* on w1 is the last ready replica of StatefulSet/db"
-    untouched = []
+    untouched: list[bool] = []
 
     def bring_back(stop: threading.Event) -> None:
         stop.wait(dry.seconds + 20)
