@@ -123,8 +123,8 @@
     - name: Plan the restart of a member of the group etcd
       ansible.builtin.include_role: {name: kubeops.cluster.etcd, tasks_from: of_kubespray}
       vars:
-        __etcd_service: "{{ __take_over_found.found.etcd }}"
-        __etcd_client: "{{ __etcd_service.client }}"
+        __take_over_etcd: "{{ __take_over_found.found.etcd }}"
+        __etcd_client: "{{ __take_over_etcd.client }}"
       when: inventory_hostname in groups['etcd'] | default([]) and __take_over_found.found.etcd is truthy
 
     - name: Plan containerd's configuration
@@ -142,7 +142,7 @@
       changed_when: ansible_check_mode and __take_over_runtime.changed
 
     - name: Plan the endpoint
-      when: group_names | intersect(['control_plane', 'workers']) | length > 0
+      when: "'control_plane' in group_names or 'workers' in group_names"
       check_mode: true
       vars: &moving {kubeops_old_endpoints: "{{ __take_over.old_endpoints }}"}
       block:
@@ -441,7 +441,7 @@
   hosts: *etcd
   gather_facts: false
   any_errors_fatal: true
-  vars: {__etcd_taken_over: true}
+  vars: {__take_over_replaces_etcd: true}
   roles:
     - kubeops.cluster.etcd
   tasks:

@@ -20,7 +20,7 @@
   kubeops.cluster.role_plan:
     function: adopt/etcd_hosts.py:refuse_version
     inputs:
-      running: "{{ __etcd_service.version }}"
+      running: "{{ __take_over_etcd.version }}"
       bundled: "{{ __etcd_bundled.needed | default([]) }}"
 
 - name: Check the member, and its new unit and settings
@@ -47,7 +47,7 @@
     __etcd_options: >-
       {{ lookup('kubeops.cluster.module_options', 'etcd/etcd.py:member', bundled=__etcd_bundled.needed | default([])) }}
   # A member that an interrupted run has left down is repaired first. Each restart checks the quorum again.
-  when: __etcd_service.members | rejectattr('healthy') | list | length == 0
+  when: __take_over_etcd.members | rejectattr('healthy') | list | length == 0
   register: __etcd_planned
   check_mode: true
   changed_when: ansible_check_mode and __etcd_planned.changed

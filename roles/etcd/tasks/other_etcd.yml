@@ -19,5 +19,5 @@
       __etcd_other_unit.stdout }} was not installed by this collection. Fix: if take_over_cluster was interrupted, run
       it again; if another tool manages the cluster, remove its hosts from the etcd group and describe its etcd in
       kubeops_external_etcd; if that etcd is no longer needed, remove the file.
-  when: not __etcd_taken_over | default(false)
+  when: not __take_over_replaces_etcd | default(false)
   any_errors_fatal: true
