@@ -3,11 +3,13 @@
 
 To add a playbook, write a function with @step("its_name") at the place where the cluster has what it needs.
 Logs are in .build/reports/tour. With KUBEOPS_E2E_KEEP=1 the lab stays, and `-k` runs single steps on it.
+KUBEOPS_E2E_NETWORK names another pod network than bridge: a key of NETWORKS.
 """
 
 from __future__ import annotations
 
 import json
+import os
 import re
 import shutil
 from collections.abc import Callable, Iterator
@@ -24,7 +26,7 @@ from tests import published_charts, s3_server
 from tests.lab.inventory import SHARED_DISK
 from tests.lab.model import HOST_OCTET
 
-from . import outages, protected, repairs
+from . import cilium, outages, protected, repairs
 from .cluster import FULL, Cluster
 from .conftest import KEEP, bundle_versions, is_old, own_lab, version_before
 from .fault_generator import access
@@ -55,6 +57,12 @@ ONLY_IN_THE_LONG_TOUR = {
     "rescue_etcd": "needs a quorum of three",
     "start_cluster": "needs a stopped cluster",
     "stop_cluster": "rare and planned, and make test has no room for the 110 s of a stop and a start",
+}
+NETWORKS: dict[str, Callable[[], dict[str, Any]]] = {
+    "bridge": dict,
+    "flannel": lambda: {"kubeops_cni": "flannel"},
+    "cilium": cilium.variables,
+    "cilium_without_kube_proxy": lambda: cilium.variables(kube_proxy=False),
 }
 KUBELET_PORT, VIP_OCTET, SPARE_OCTET = 10250, 100, 240
 LEFT = "find /etc/kubernetes /var/lib/etcd /var/lib/kubelet -type f 2>/dev/null; pgrep -l 'etcd|kube'; true"
@@ -91,6 +99,7 @@ def result(tour: Tour, name: str, /, *options: str, **variables: object) -> Any:
 def tour(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Iterator[Tour]:
     """At the minor version before `version`, if the bundle has it."""
     lab = Cluster(own_lab("tour"), version_before(version))
+    network = NETWORKS[os.environ.get("KUBEOPS_E2E_NETWORK", "bridge")]()
     is_new = not (KEEP and lab.inventory.exists())
     if is_new:
         shutil.rmtree(LOGS, ignore_errors=True)
@@ -99,7 +108,7 @@ def tour(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Iter
     made.extra_vars["kubeops_etcd_extra_args"] = outages.QUOTA  # tells outages.py that the inventory has it
     if is_new:
         made.configure(
-            **lab.variables(made.extra_vars),
+            **lab.variables({**made.extra_vars, **network}),
             kubeops_endpoint=f"{lab.address('cp1')}:{API_PORT}",
             etcd_backup_timer_delay="10000h",  # a backup in between would be newer than the one to restore
         )

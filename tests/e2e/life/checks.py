@@ -116,8 +116,9 @@ def _settings(site: Site, client: Client, *, proxy: bool) -> Iterator[str]:
         ("/api/v1/namespaces/kube-public/configmaps/cluster-info", "data", client.endpoint),
         (f"{SYSTEM_APPS}/daemonsets/kube-proxy", "spec", f"kube-proxy:{version}"),
     )
+    has_kube_proxy = "kube-proxy" in site.inventory_vars().get("kubeops_addons", ["kube-proxy"])
     for path, key, text in expected:
-        if text not in json.dumps(client.api("GET", path)[key]):
+        if (has_kube_proxy or not path.endswith("/kube-proxy")) and text not in json.dumps(client.api("GET", path)[key]):
             yield f"{path} lacks {text}"
     for host in client.control_planes:
         if proxy and PROXY not in client.sh(host, "cat /etc/kubernetes/manifests/kube-apiserver.yaml"):
