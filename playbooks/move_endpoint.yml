@@ -97,6 +97,20 @@
           config_maps: __endpoint_cluster
       run_once: true
 
+    - name: Variables of cni
+      ansible.builtin.include_role: &network
+        {name: kubeops.cluster.cni, tasks_from: variables, public: true, rolespec_validate: false}
+      run_once: true
+
+    - name: Check the endpoint in Cilium's chart
+      kubeops.cluster.node_step: &cilium
+        function: nodes/endpoint_cilium.py:chart
+        per_host: {config_maps: __endpoint_cluster}
+      register: __endpoint_cilium
+      when: inventory_hostname == ansible_play_hosts | first
+      check_mode: true
+      changed_when: false
+
     - name: Report the plan
       kubeops.cluster.submit_plan:
         playbook: move_endpoint
@@ -106,6 +120,7 @@
           load_balancer: __endpoint_balancer
           nodes: __endpoint_node
           cluster: __endpoint_cluster
+          cni: __endpoint_cilium
       run_once: true
 
 - name: Certificates - add the new endpoint to the API server SANs
@@ -177,6 +192,32 @@
     - name: Save the admin kubeconfig
       ansible.builtin.import_role: {name: kubeops.cluster.control_plane, tasks_from: kubeconfig}
 
+# The rollout replaces only the agents of the play's hosts.
+- name: Cilium - use the new endpoint, one node at a time
+  hosts: "{{ ['control_plane', 'workers'] | kubeops.cluster.group_pattern(groups) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Move Cilium
+      when: __endpoint_cilium.plan | default([]) | length > 0
+      run_once: true
+      block:
+        - name: Variables of cni
+          ansible.builtin.include_role: *network
+
+        - name: Variables of the test pods
+          ansible.builtin.include_role: {name: kubeops.cluster.cluster_verify, tasks_from: variables, public: true}
+
+        - name: Deploy Cilium's chart
+          kubeops.cluster.node_step: *cilium
+
+    - name: Find the endpoint that Cilium uses now
+      kubeops.cluster.node_step: {function: "nodes/endpoint.py:cluster"}
+      register: __endpoint_left
+      run_once: true
+      check_mode: true
+      changed_when: false
+
 - name: Summary - list the remaining manual steps
   hosts: "{{ ['control_plane', 'workers'] | kubeops.cluster.group_pattern(groups) }}"
   gather_facts: false
@@ -184,7 +225,7 @@
     - name: Find nodes that were not moved
       kubeops.cluster.role_plan:
         function: nodes/endpoint.py:end
-        per_host: {config_maps: __endpoint_cluster}
+        per_host: {config_maps: __endpoint_left}
       run_once: true
       register: __endpoint_end
 

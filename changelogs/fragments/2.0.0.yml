@@ -173,6 +173,8 @@ bugfixes:
   - Cilium - beside kube-proxy, the maintenance of a control plane node reset the connections of pods to its API server.
   - Cilium - patches and upgrades could boot a kernel on which the running Cilium exits, and the plan advised such
     releases.
+  - Cilium - ``move_endpoint`` and ``change_address`` left it with the old address. ``remove_node`` and
+    ``change_address`` now refuse the node that ``k8sServiceHost`` names.
   - Cilium - firewall rules and the port check ignored ``tunnelPort``. The test with pods failed if a policy admitted
     only pods to CoreDNS.
   - Diagnosis - it blamed healthy nodes for the routes and rules of VPNs and Docker, for nftables rules, and for

@@ -32,7 +32,7 @@ options:
     type: str
     default: ''
   nodes:
-    description: The nodes whose test pods are waited for.
+    description: The nodes whose test pods are waited for, unless their pod of the DaemonSet O(name) is not ready.
     type: list
     elements: str
     default: []
@@ -96,7 +96,7 @@ from ..module_utils._core.module_call import run_module
 from ..module_utils._core.runner import Runner
 from ..module_utils._health.verify import pods
 from ..module_utils._health.verify.model import Node
-from ..module_utils._kube import daemon_set
+from ..module_utils._kube import api_object, daemon_set
 from ..module_utils._kube.api import ApiClient, admin, object_path
 from ..module_utils._kube.daemon_set import DaemonSet
 from ..module_utils._operations.rollout import proxy_node
@@ -122,7 +122,11 @@ def start_test_pods(api: ApiClient, params: dict[str, Any]) -> dict[str, Any]:
     """Some pods may fail to start, because the rollout may be the repair of their node."""
     pods.create(api, params["image"], params["timeout"])
     services = pods.expose(api)
-    ready, findings = pods.wait(api, [Node(name, "") for name in params["nodes"]], params["timeout"])
+    names, agents = params["nodes"], DaemonSet(api, params["namespace"], params["name"])
+    if item := agents.name and agents.read():
+        running = agents.pods(item)
+        names = [name for name in names if name not in running or api_object.is_ready(running[name])]
+    ready, findings = pods.wait(api, [Node(name, "") for name in names], params["timeout"])
     if findings and not ready:
         raise KubeopsError(
             "no test pod has started, so the rollout cannot be tested",

@@ -17,7 +17,7 @@ description:
   - The machine must have the new address. It may have lost the old one already.
   - A control plane node keeps its etcd member, whose peer URL is updated. Nothing is restarted while another control
     plane node is down, or if etcd would lose quorum.
-  - flannel is restarted if the machine no longer has the address that flannel advertises.
+  - flannel is restarted if the machine no longer has the address that flannel advertises. Cilium is restarted at once.
   - State is read from the node. After an interruption, run it again.
 extends_documentation_fragment:
   - kubeops.cluster.attributes.changes

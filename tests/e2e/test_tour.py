@@ -447,8 +447,14 @@ def test_the_cluster_is_stopped_and_started(tour: Tour) -> None:
     tour.play("start_cluster")
 
 
+def skip_with_cilium(tour: Tour) -> None:
+    if tour.inventory_vars()["kubeops_cni"] == "cilium":
+        pytest.skip("migrate_cluster refuses another pod subnet for Cilium")
+
+
 @step("migrate_cluster", new_pod=True, long=True)
 def test_the_pod_subnet_grows_while_the_pods_run(tour: Tour) -> None:
+    skip_with_cilium(tour)
     running = tour.containers("w1", "agent")
     tour.configure(kubeops_pod_subnet="10.244.0.0/15")
     tour.play("migrate_cluster")
@@ -459,6 +465,7 @@ def test_the_pod_subnet_grows_while_the_pods_run(tour: Tour) -> None:
 
 @step("migrate_cluster", new_pod=True, long=True)
 def test_the_pods_move_to_another_subnet(tour: Tour) -> None:
+    skip_with_cilium(tour)
     tour.configure(kubeops_pod_subnet="10.248.0.0/16")
     tour.play("migrate_cluster")
     pods = Client(tour).api("GET", f"/api/v1/namespaces/{writes.NAMESPACE}/pods")["items"]
@@ -476,6 +483,8 @@ def test_the_worker_gets_another_address(tour: Tour) -> None:
     assert {"type": "InternalIP", "address": address} in Client(tour).api("GET", "/api/v1/nodes/w1")["status"][
         "addresses"
     ]
+    if tour.inventory_vars()["kubeops_cni"] == "cilium":
+        assert address in tour.kubectl("cp1", "get ciliumnode w1").split()
 
 
 @step("add_nodes", new_pod=True, long=True)

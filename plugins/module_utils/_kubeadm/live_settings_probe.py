@@ -60,8 +60,8 @@ def probe(runner: Runner, *, manual: bool = True) -> Probed:
         ranges = service_ranges.read(api)
         enforced = policies.is_installed(api)
         flannel = config_map_data(api, "kube-flannel-cfg", "kube-flannel")
-        agents = [item["metadata"] for item in daemon_sets if item["metadata"]["name"] == "cilium"]
-        cilium = config_map_data(api, "cilium-config", agents[0]["namespace"]) if agents else {}
+        agents = [item for item in daemon_sets if item["metadata"]["name"] == "cilium"]
+        cilium = config_map_data(api, "cilium-config", agents[0]["metadata"]["namespace"]) if agents else {}
         coredns = api.get(object_path("deployments", "coredns", NAMESPACE, "apps/v1"))
     if not texts["kubeadm-config"]:
         return {}
@@ -90,6 +90,7 @@ def probe(runner: Runner, *, manual: bool = True) -> Probed:
         "networks": installed.networks(daemon_sets),
         "cilium_version": next(iter(compatibility.cilium_versions(compatibility.installed(daemon_sets))), ""),
         "cilium_at_pod_sockets": at_pod_sockets(cilium),
+        "cilium_endpoints": installed.direct_endpoints(item["spec"]["template"] for item in agents),
         "sandbox_nodes": [
             item["metadata"]["name"]
             for item in items

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from ...module_utils._core.errors import Refusal
 from ...module_utils._etcd.model import Member
 from ...module_utils._etcd.quorum import find, quorum, why_not_remove
+from ...module_utils._network.cni.installed import MOVE_CILIUM
 from .._plan.decide import Change
 
 STAGE = "remove_node"
@@ -41,7 +42,7 @@ class Cluster:
 
     authority: hash of the cluster CA. endpoint: the control plane endpoint, host:port. nodes: Node names, with whether
     each kubelet works. control_planes: the control plane nodes among them. members: the stacked etcd members; empty
-    with external etcd.
+    with external etcd. cilium_endpoints: where Cilium's agents reach the API, if not at its Service.
     """
 
     authority: str = ""
@@ -49,6 +50,7 @@ class Cluster:
     nodes: Mapping[str, bool] = field(default_factory=dict)
     control_planes: frozenset[str] = frozenset()
     members: tuple[Member, ...] = ()
+    cilium_endpoints: Sequence[str] = ()
 
 
 @dataclass(frozen=True)
@@ -162,14 +164,23 @@ def _refuse_split_brain(leaver: Leaving, cluster: Cluster) -> None:
 
 
 def _refuse_endpoint(leaver: Leaving, cluster: Cluster) -> None:
-    """Refuse to remove the node that serves the endpoint, unless it is already down."""
-    address = cluster.endpoint.rpartition(":")[0].strip("[]")
-    if address in (leaver.node, *leaver.addresses) and cluster.nodes.get(leaver.node):
+    """Refuse to remove the node that serves the cluster's endpoint or Cilium's, unless it is already down."""
+    names = (leaver.node, *leaver.addresses) if cluster.nodes.get(leaver.node) else ()
+    used = (cluster.endpoint, *cluster.cilium_endpoints)
+    served = [endpoint for endpoint in used if endpoint.rpartition(":")[0].strip("[]") in names]
+    if cluster.endpoint in served:
         raise Refusal(
             f"removing {leaver.host} would make the API unreachable for all nodes",
             f"the control plane endpoint is {cluster.endpoint}, an address of {leaver.host}",
             "first run move_endpoint to switch to an address that does not depend on one machine",
             rule="remove.endpoint",
+        )
+    if served:
+        raise Refusal(
+            f"removing {leaver.host} would make the API unreachable for Cilium",
+            f"its agents connect to {served[0]}, an address of {leaver.host}",
+            MOVE_CILIUM,
+            rule="remove.cilium",
         )
 
 

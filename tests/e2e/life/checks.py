@@ -109,16 +109,18 @@ def _settings(site: Site, client: Client, *, proxy: bool) -> Iterator[str]:
     kubelets = {node["metadata"]["name"]: node["status"]["nodeInfo"]["kubeletVersion"] for node in nodes}
     if kubelets != dict.fromkeys(site.node_names, version):
         yield f"expected {site.node_names} at {version}, but the Nodes are {kubelets}"
-    expected = (
+    expected = [
         (f"{SYSTEM}/configmaps/kubeadm-config", "data", version),
         (f"{SYSTEM}/configmaps/kubeadm-config", "data", client.endpoint),
-        (f"{SYSTEM}/configmaps/kube-proxy", "data", client.endpoint),
         ("/api/v1/namespaces/kube-public/configmaps/cluster-info", "data", client.endpoint),
-        (f"{SYSTEM_APPS}/daemonsets/kube-proxy", "spec", f"kube-proxy:{version}"),
-    )
-    has_kube_proxy = "kube-proxy" in site.inventory_vars().get("kubeops_addons", ["kube-proxy"])
+    ]
+    if "kube-proxy" in site.inventory_vars().get("kubeops_addons", ["kube-proxy"]):
+        expected.append((f"{SYSTEM}/configmaps/kube-proxy", "data", client.endpoint))
+        expected.append((f"{SYSTEM_APPS}/daemonsets/kube-proxy", "spec", f"kube-proxy:{version}"))
+    else:
+        expected.append((f"{SYSTEM_APPS}/daemonsets/cilium", "spec", json.dumps(client.endpoint.rpartition(":")[0])))
     for path, key, text in expected:
-        if (has_kube_proxy or not path.endswith("/kube-proxy")) and text not in json.dumps(client.api("GET", path)[key]):
+        if text not in json.dumps(client.api("GET", path)[key]):
             yield f"{path} lacks {text}"
     for host in client.control_planes:
         if proxy and PROXY not in client.sh(host, "cat /etc/kubernetes/manifests/kube-apiserver.yaml"):

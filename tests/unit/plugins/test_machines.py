@@ -27,7 +27,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._host.files.plan i
     restart_due,
 )
 from ansible_collections.kubeops.cluster.plugins.module_utils._host.systemd.unit import UnitState
-from ansible_collections.kubeops.cluster.plugins.module_utils._operations.endpoint.plan import direct_endpoints
+from ansible_collections.kubeops.cluster.plugins.module_utils._network.cni.installed import direct_endpoints
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.reset import plan as reset
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.model import Inventory, Surroundings
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create import node_prep, service_policy

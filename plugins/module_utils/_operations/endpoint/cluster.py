@@ -13,6 +13,7 @@ from ..._kube import api_object, kubeconfig
 from ..._kube.api import AS_KUBEADM, MERGE_PATCH, ApiClient, admin, object_path
 from ..._kube.workload import rolled_out
 from ..._kubeadm import command, stored_configuration
+from ..._network.cni import installed
 from ..ca_rotation.publish import CLUSTER_INFO
 from . import plan
 from .certificate import node_document
@@ -46,7 +47,7 @@ def observe(wanted: plan.Wanted) -> Plan:
 def cilium_endpoints() -> list[str]:
     """The API endpoints that Cilium's agents have from the chart's k8sServiceHost and k8sServicePort."""
     with admin() as api:
-        return plan.direct_endpoints(api.items(CILIUM_PODS))
+        return installed.direct_endpoints(api.items(CILIUM_PODS))
 
 
 def act(runner: Runner, planned: Plan, wanted: plan.Wanted) -> list[str]:

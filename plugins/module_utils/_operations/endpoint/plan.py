@@ -12,11 +12,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any
 from urllib.parse import urlsplit
 
 from ..._core import paths
-from ..._core.ip import as_address, bracket
+from ..._core.ip import as_address
 from ..._core.plan import Plan, Refused, Step
 from ..._kubeadm import cluster_configuration
 
@@ -31,7 +30,6 @@ UPDATE = "update"
 
 OLD = "kubeops_old_endpoints"
 KUBELET = "kubelet"
-HTTPS_PORT = 443
 # These may point to their own node's API server instead of the endpoint.
 OF_THE_NODE = (KUBELET, "controller-manager", "scheduler")
 KUBECONFIGS = ("admin", "super-admin", *OF_THE_NODE)
@@ -100,17 +98,6 @@ def host(endpoint: str) -> str:
 def with_hosts(names: Sequence[str], endpoints: Sequence[str]) -> list[str]:
     """Return the names, and those of the endpoints."""
     return list(dict.fromkeys([*names, *map(host, endpoints)]))
-
-
-def direct_endpoints(pods: Sequence[Mapping[str, Any]]) -> list[str]:
-    """The endpoints, as host:port, that these pods use instead of the Service kubernetes."""
-    found = set()
-    for container in (container for pod in pods for container in pod["spec"]["containers"]):
-        given = {entry["name"]: entry.get("value") for entry in container.get("env") or ()}
-        name, port = given.get("KUBERNETES_SERVICE_HOST"), given.get("KUBERNETES_SERVICE_PORT") or HTTPS_PORT
-        if name:
-            found.add(f"{bracket(name)}:{port}")
-    return sorted(found)
 
 
 def certificate(wanted: Wanted, served: frozenset[str], *, can_sign: bool) -> Plan:

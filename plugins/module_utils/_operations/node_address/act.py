@@ -14,6 +14,8 @@ from ..._core import clock, files, paths
 from ..._core.errors import KubeopsError
 from ..._core.plan import Plan, Step
 from ..._core.runner import Runner
+from ..._health.diagnosis.cilium import agent
+from ..._health.diagnosis.cilium.model import CONTAINER
 from ..._host import static_pods
 from ..._host.runtime import cri
 from ..._kube import api_object, kubeconfig
@@ -24,6 +26,7 @@ from . import plan
 from .probe import CERTIFICATES, PUBLIC_IP, certificate, member
 
 COMPONENTS = {"controller-manager": "kube-controller-manager", "scheduler": "kube-scheduler"}
+AGENTS = {plan.FLANNEL: "kube-flannel", plan.CILIUM: CONTAINER}
 MEMBER_SECONDS = 60.0
 NODE_SECONDS = 120.0
 
@@ -103,22 +106,23 @@ class Node:
         registered = api_object.internal_ips(probe.own_node())
         return ipaddress.ip_address(self.address) in map(ipaddress.ip_address, registered)
 
-    def restart(self, _step: Step) -> None:
-        """Stop flannel; the kubelet restarts it, and it detects the new address."""
+    def restart(self, step: Step) -> None:
+        """Stop the pod network's agent; the kubelet restarts it, and it detects the new address."""
         runtime = cri.local()
         for container in runtime.containers():
-            if container.running and container.name == "kube-flannel":
+            if container.running and container.name == AGENTS[step.target]:
                 runtime.stop_container(container.id)
         present = addresses(self.runner)
 
         def has_new_address() -> bool:
-            node = probe.own_node() or {}
-            return node.get("metadata", {}).get("annotations", {}).get(PUBLIC_IP) in present
+            if step.target == plan.CILIUM:
+                return bool(advertised := agent.node_addresses()) and not plan.outdated(advertised, [self.address])
+            return api_object.annotation(probe.own_node() or {}, PUBLIC_IP) in present
 
         if not clock.until(has_new_address, NODE_SECONDS):
             raise KubeopsError(
-                f"flannel still advertises the old address after {NODE_SECONDS:g} s",
-                fix="check the log of its pod on this node (kubectl -n kube-flannel logs), then run again",
+                f"{step.target} does not advertise the new address after {NODE_SECONDS:g} s",
+                fix=f"check the log of the container {AGENTS[step.target]} on this node, then run again",
             )
 
 

@@ -23,6 +23,7 @@ from ..._core.plan import Plan, Refused, Step
 from ..._host.systemd import environment
 from ..._kube import static_pod
 from ..._kubeadm import kubelet_flags
+from ..._network.cni.installed import MOVE_CILIUM
 
 CERTIFICATE = "certificate"
 MEMBER = "member"
@@ -33,7 +34,7 @@ RESTART = "restart"
 
 _LOOPBACK = ("127.0.0.1", "::1")
 ETCD, API_SERVER = "etcd", "kube-apiserver"
-FLANNEL = "flannel"
+FLANNEL, CILIUM = "flannel", "cilium"
 # Matches a complete address, not part of a longer one: IPv4, IPv6.
 _WHOLE = (r"(?<![0-9.]){}(?![0-9]|\.[0-9])", r"(?<![0-9A-Fa-f:]){}(?![0-9A-Fa-f:])")
 
@@ -46,6 +47,8 @@ class Node:
         present: addresses of the machine.
         registered: InternalIPs of its Node; empty if the API is unreachable.
         flannel: address at which flannel tells other nodes to find its pods; empty without flannel.
+        cilium: the same for Cilium, with one address for each IP family.
+        cilium_server: address at which its Cilium agent reaches the API; empty if that is the Service's.
         kubelet_flags: text of kubeadm's file.
         other_node_ip: value and source of a --node-ip flag that overrides kubeadm's; empty if there is none.
         manifests: text by component; empty on a worker.
@@ -67,6 +70,8 @@ class Node:
     unsigned: tuple[str, ...] = ()
     serves: bool = True
     other_node_ip: Mapping[str, str] = field(default_factory=dict)
+    cilium: Sequence[str] = ()
+    cilium_server: str = ""
 
 
 def plan(addresses: Sequence[str], endpoint: str, seen: Node) -> Plan:
@@ -78,12 +83,14 @@ def plan(addresses: Sequence[str], endpoint: str, seen: Node) -> Plan:
         *_absent(addresses, seen),
         *_other_family(addresses[0], seen),
         *_endpoint_goes(addresses[0], endpoint, seen),
+        *_cilium_server_goes(addresses[0], seen),
         *_unsigned(addresses[0], seen),
         *_overridden(addresses, seen),
     )
     if refusals:
         return Plan(refusals=refusals)
     steps = [*_control_plane(addresses[0], endpoint, seen), *_kubelet(addresses, seen), *_flannel(seen)]
+    steps += [Step(RESTART, CILIUM, f"Cilium advertises {old}") for old in outdated(seen.cilium, addresses)[:1]]
     return Plan(tuple(steps), before=_shown(seen.registered, steps), after=_shown(addresses, steps))
 
 
@@ -194,6 +201,11 @@ def _flannel(seen: Node) -> list[Step]:
     return [Step(RESTART, FLANNEL, f"flannel advertises {seen.flannel}, an address that the machine no longer has")]
 
 
+def outdated(advertised: Sequence[str], addresses: Sequence[str]) -> list[str]:
+    """Cilium reads the Node's addresses only at startup (mutableFieldsEqual in its pkg/node/sync)."""
+    return [old for old in advertised for new in addresses if (":" in old) == (":" in new) and not _same(old, new)]
+
+
 def _absent(addresses: Sequence[str], seen: Node) -> list[Refused]:
     missing = [address for address in addresses if not any(_same(address, present) for present in seen.present)]
     if not missing:
@@ -260,6 +272,15 @@ def _endpoint_goes(address: str, endpoint: str, seen: Node) -> list[Refused]:
             "move the endpoint to a virtual address or a DNS name first: set kubeops_endpoint, and run move_endpoint",
         )
     ]
+
+
+def _cilium_server_goes(address: str, seen: Node) -> list[Refused]:
+    """If the machine has already lost the address, Cilium cannot be changed before the API server has moved."""
+    old = own_addresses(seen.manifests).get(API_SERVER, address)
+    if _same(old, address) or old not in seen.present or not _same(old, seen.cilium_server):
+        return []
+    evidence = f"Cilium reaches the API at {old}, which is the address being replaced"
+    return [Refused("node.cilium", evidence, "kubeops_cilium", MOVE_CILIUM)]
 
 
 def _was_own(host: str, address: str, seen: Node) -> bool:

@@ -14,6 +14,7 @@ from ..._core.runner import Runner
 from ..._etcd import quorum
 from ..._etcd.gateway import Gateway, first_answer
 from ..._etcd.model import Member
+from ..._health.diagnosis.cilium import agent
 from ..._kube import api_object, kubeconfig, static_pod
 from ..._kubeadm import installation, local_health, probe
 from ..._network.load_balancer.probe import addresses
@@ -42,6 +43,8 @@ def observe(runner: Runner, others: Sequence[str]) -> plan.Node:
         present=frozenset(addresses(runner)),
         registered=tuple(api_object.internal_ips(node)),
         flannel=api_object.annotation(node, PUBLIC_IP),
+        cilium=agent.node_addresses(),
+        cilium_server=server["address"] if (server := agent.collect().get("server")) else "",
         kubelet_flags=files.read_text(paths.KUBELET_FLAGS) or "",
         other_node_ip=installation.observe(runner)["node_ip"],
         manifests=manifests,

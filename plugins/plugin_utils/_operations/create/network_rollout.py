@@ -92,7 +92,8 @@ class Rollout:
             if node not in absent
         ]
         try:
-            started = self.in_cluster("network_rollout", step="test_pods", image=self.image, nodes=nodes)
+            agents = {key: found[key] for key in ("namespace", "name") if key in found}
+            started = self.in_cluster("network_rollout", step="test_pods", image=self.image, nodes=nodes, **agents)
             self.pods, self.services = {pod["node"]: pod for pod in started["pods"]}, started["services"]
             yield
         finally:

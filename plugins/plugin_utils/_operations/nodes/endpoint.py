@@ -9,6 +9,7 @@ from typing import Any
 
 from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import some
+from ....module_utils._network.cni.installed import MOVE_CILIUM
 from ....module_utils._network.load_balancer.model import LOOPBACK
 from ....module_utils._operations.endpoint.plan import OLD
 from ..._inventory.cluster_nodes import cluster_nodes
@@ -21,8 +22,6 @@ from ..._run.maintenance import Disruption, DryRun, of_plan
 from ..._run.step import Steps, cluster_step_on_demand, on_demand
 from ..create import firewall
 from ..windows.linux_only import refuse_windows
-
-MOVE_CILIUM = "run create_cluster, or change k8sServiceHost and k8sServicePort if you have set them yourself"
 
 
 def old(host: Host) -> list[str]:
@@ -97,7 +96,7 @@ def _require_loopback(host: Host) -> None:
         )
 
 
-def _cilium_behind(host: Host, config_maps: PerHost) -> list[str]:
+def cilium_behind(host: Host, config_maps: PerHost) -> list[str]:
     """Cilium's endpoints other than the new one."""
     used = [endpoint for name in host["ansible_play_hosts_all"] for endpoint in config_maps[name].get("cilium", ())]
     return [endpoint for endpoint in used if parse_endpoint(endpoint) != parse_endpoint(str(host["kubeops_endpoint"]))]
@@ -115,11 +114,11 @@ def refuse_dropping(host: Host, *, balancers: PerHost, config_maps: PerHost) -> 
     silent = [name for name in host["ansible_play_hosts_all"] if name not in host["ansible_play_hosts"]]
     if old(host) or not any(balancers[name].get("plan") for name in host["ansible_play_hosts"]):
         return
-    if behind := [endpoint for endpoint in _cilium_behind(host, config_maps) if not _is_api_server(host, endpoint)]:
+    if behind := [endpoint for endpoint in cilium_behind(host, config_maps) if not _is_api_server(host, endpoint)]:
         raise Refusal(
             "the old endpoint cannot be removed while Cilium uses it",
             f"its agents connect to {some(behind)}",
-            f"put the old endpoint back into {OLD}, and {MOVE_CILIUM}",
+            f"put the old endpoint back into {OLD}, and run again",
             rule="endpoint.cilium",
         )
     if silent:
@@ -137,7 +136,7 @@ def end(host: Host, *, config_maps: PerHost) -> dict[str, str]:
     lines = [f"All nodes use {host['kubeops_endpoint']}."]
     if silent:
         lines = [f"Not moved, because they are unreachable: {some(silent)}. Run the same playbook again for them."]
-    if behind := _cilium_behind(host, config_maps):
+    if behind := cilium_behind(host, config_maps):
         lines.append(f"Cilium still uses {some(behind)}: {MOVE_CILIUM}.")
     if old(host):
         lines.append(

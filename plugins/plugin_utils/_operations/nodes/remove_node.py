@@ -166,6 +166,7 @@ def cluster(host: Host, queried: Result, kubelets: Result) -> removal.Cluster:
         nodes={node["name"]: node["ready"] and node["name"] not in silent for node in facts["nodes"]},
         control_planes=frozenset(node["name"] for node in facts["nodes"] if "control-plane" in node["roles"]),
         members=tuple(map(_member, facts["etcd_members"])),
+        cilium_endpoints=host.live.get("cilium_endpoints", ()),
     )
 
 

@@ -36,14 +36,27 @@ def collect() -> Agent:
     if not Path(SOCKET).parent.is_dir():
         return {}
     try:
-        status = http.get_json(f"{http.SOCKET_SCHEME}://{quote(SOCKET, safe='')}/v1/healthz", timeout=SECONDS)
-        found = summary(status, leaked_addresses.in_use)
+        found = summary(_get("healthz"), leaked_addresses.in_use)
     except KubeopsError as error:
         found = {"problem": f"no status at {SOCKET}: {error.seen}"}
     with suppress(KubeopsError):  # a runtime that is down is reported by the facts
         if server := _server(cri.local(SECONDS)):
             found["server"] = server
     return found
+
+
+def node_addresses() -> list[str]:
+    """Where other nodes send the traffic of this node's pods. Empty if no agent responds."""
+    try:
+        known = _get("cluster/nodes")
+    except KubeopsError:
+        return []
+    own = [node["primary-address"] for node in known.get("nodes-added") or () if node["name"] == known.get("self")]
+    return [family["ip"] for families in own for family in families.values() if family.get("enabled")]
+
+
+def _get(path: str) -> Any:
+    return http.get_json(f"{http.SOCKET_SCHEME}://{quote(SOCKET, safe='')}/v1/{path}", timeout=SECONDS)
 
 
 def summary(status: Mapping[str, Any], in_use: Callable[[], Collection[str]]) -> Agent:

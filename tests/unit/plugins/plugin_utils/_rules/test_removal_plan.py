@@ -113,6 +113,14 @@ def test_the_address_that_all_nodes_use() -> None:
     assert plan(leaving("1", "1"), replace(cluster(3, "1"), endpoint="10.0.0.1:6443"))
 
 
+def test_the_address_that_cilium_uses() -> None:
+    seen = replace(cluster(3), cilium_endpoints=["10.0.0.1:6443"])
+    with pytest.raises(Refusal, match="removing 1 would make the API unreachable for Cilium"):
+        plan(leaving("1"), seen)
+    assert plan(leaving("2"), seen)
+    assert plan(leaving("1", "1"), replace(cluster(3, "1"), cilium_endpoints=["10.0.0.1:6443"]))
+
+
 def test_an_api_server_is_started_again_only_where_it_can_work() -> None:
     stacked = cluster(4, "1")
     assert [turn.restartable for turn in plan(leaving("w1"), stacked)] == [False, True]

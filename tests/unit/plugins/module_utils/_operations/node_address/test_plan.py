@@ -88,6 +88,13 @@ KUBELET = ["kubeadm-flags.env"]
         pytest.param(
             Node(frozenset({OLD, NEW}), (NEW,), flannel=OLD, kubelet_flags=FLAGS.format(NEW)), [], id="worker with both"
         ),
+        pytest.param(replace(DONE, cilium=[OLD]), ["cilium"], id="Cilium, while the machine has both"),
+        pytest.param(replace(DONE, cilium=[NEW, "fd00::1"]), [], id="Cilium has it, and one of another family"),
+        pytest.param(
+            replace(BEGINS, present=frozenset({NEW}), cilium_server=OLD),
+            [*CERTIFICATES, *MEMBER, *PODS, *KUBECONFIGS, *KUBELET],
+            id="Cilium uses an address that is gone already",
+        ),
     ],
 )
 def test_steps(seen: Node, targets: list[str]) -> None:
@@ -102,6 +109,7 @@ def test_steps(seen: Node, targets: list[str]) -> None:
         pytest.param("192.0.2.62", ENDPOINT, BEGINS, "node.address", id="machine without it"),
         pytest.param(NEW, f"{OLD}:6443", BEGINS, "node.endpoint", id="clients use the old one"),
         pytest.param(NEW, "", BEGINS, "node.endpoint", id="no endpoint but the old one"),
+        pytest.param(NEW, ENDPOINT, replace(BEGINS, cilium_server=OLD), "node.cilium", id="Cilium uses the old one"),
         pytest.param("fd00::1", ENDPOINT, control_plane(present={"fd00::1"}), "node.family", id="another family"),
         pytest.param(NEW, ENDPOINT, replace(BEGINS, unsigned=("apiserver",)), "node.certificate", id="CA elsewhere"),
     ],
