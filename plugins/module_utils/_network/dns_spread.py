@@ -18,8 +18,9 @@ from .._kube.drain.model import CORDON_TAINT
 
 EVICT = "evict"
 # A Node keeps these for some seconds after it became Ready, until the controller manager removes them:
-# pkg/controller/nodelifecycle/node_lifecycle_controller.go
-STARTUP_TAINTS = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
+# pkg/controller/nodelifecycle/node_lifecycle_controller.go. Cilium's operator sets its taint after a restart of the
+# kubelet, until the agent's pod is ready again: markNode in its operator/watchers/node_taint.go.
+STARTUP_TAINTS = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable", "node.cilium.io/agent-not-ready")
 
 
 def started_nodes(nodes: Sequence[Mapping[str, Any]]) -> set[str]:

@@ -132,6 +132,7 @@ def test_a_run_leaves_nothing_for_the_next(
         ("True", False, "node.kubernetes.io/unschedulable", False),
         ("True", True, "node.kubernetes.io/unschedulable", True),
         ("False", False, "node.kubernetes.io/not-ready", True),
+        ("True", False, "node.cilium.io/agent-not-ready", False),
         ("True", False, "example.com/pool", True),
     ],
 )
