@@ -175,6 +175,8 @@ bugfixes:
     releases.
   - Cilium - ``move_endpoint`` and ``change_address`` left it with the old address. ``remove_node`` and
     ``change_address`` now refuse the node that ``k8sServiceHost`` names.
+  - Upgrades and patches - they went on to the next node although the change had broken a node's pod network or
+    kube-proxy, because such a Node is Ready. It now stays cordoned, and counts as failed.
   - Cilium - firewall rules and the port check ignored ``tunnelPort``. The test with pods failed if a policy admitted
     only pods to CoreDNS.
   - Diagnosis - it blamed healthy nodes for the routes and rules of VPNs and Docker, for nftables rules, and for

@@ -154,6 +154,13 @@ options:
     type: int
     default: 600
     version_added: 1.1.0
+  pod_network:
+    description:
+      - With O(state=schedulable), uncordon a Ready node only after its pods of the pod network and of kube-proxy are
+        ready, and fail if that takes longer than O(wait_timeout).
+    type: bool
+    default: false
+    version_added: 2.0.0
   extended_resources:
     description: Whether to record and require extended resources. Turn it off for nodes that leave the cluster.
     type: bool
@@ -222,12 +229,13 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import clock
-from ..module_utils._core.errors import Refusal
+from ..module_utils._core.errors import KubeopsError, Refusal
 from ..module_utils._core.finding import some
 from ..module_utils._core.module_call import run_module
 from ..module_utils._core.plan import Plan, Step
 from ..module_utils._kube import api, conditions
 from ..module_utils._kube.drain import act, extended, extended_guard, plan, predict, read, storage
+from ..module_utils._network import agents
 
 BLOCKERS_SHOWN = 10
 CONDITION: dict[str, Any] = {
@@ -263,6 +271,7 @@ def main() -> None:
             "abandon_local_volumes": {"type": "bool", "default": False},
             "wait_for": {"type": "list", "elements": "dict", "options": CONDITION},
             "wait_timeout": {"type": "int", "default": 600},
+            "pod_network": {"type": "bool", "default": False},
             "extended_resources": {"type": "bool", "default": True},
         },
         supports_check_mode=True,
@@ -435,13 +444,17 @@ def _cordoned(module: AnsibleModule, client: api.ApiClient, names: list[str]) ->
 
 
 def _schedulable(module: AnsibleModule, client: api.ApiClient, names: list[str]) -> dict[str, Any]:
-    """A node that lacks resources keeps its cordon and its record. The others return to service."""
+    """A node that lacks resources or its pod network keeps its cordon and its record. The others return to service."""
     params = module.params
     recorded = extended_guard.with_record(client, names) if params["extended_resources"] else {}
     broken = {name: node for name, node in recorded.items() if extended.lost(node)}
     if recorded and not module.check_mode:
         broken = extended_guard.wait(client, recorded, params["wait_timeout"])
     nodes = [read.node(client, name) for name in names if name not in broken]
+    cordoned = [node.name for node in nodes if node.unschedulable and node.cordoned_by == params["reason"]]
+    waits = params["pod_network"] and not module.check_mode
+    offline = agents.wait(client, cordoned, params["wait_timeout"]) if waits else {}
+    nodes = [node for node in nodes if node.name not in offline]
     plans = {node.name: plan.uncordon(node, params["reason"]) for node in nodes}
     ended = [node.name for node in nodes if node.name in recorded and node.cordoned_by in ("", params["reason"])]
     if not module.check_mode:
@@ -451,6 +464,13 @@ def _schedulable(module: AnsibleModule, client: api.ApiClient, names: list[str])
             extended_guard.write(client, name, "")
     if broken:
         raise extended.error(broken.values(), "the run stops and does not uncordon")
+    if offline:
+        raise KubeopsError(
+            f"the pod network does not work on {some(list(offline))} after the change, so it stays cordoned",
+            seen=some([line for lines in offline.values() for line in lines]),
+            fix="find the cause with diagnose_cluster, repair it, then run again. If the change is not the cause and "
+            f"you want to go on, first run: kubectl uncordon {' '.join(offline)}",
+        )
     return _joined(plans, before=tuple(Step("verify", name, "it offers its extended resources") for name in ended))
 
 

@@ -330,6 +330,24 @@ def test_only_the_node_that_needs_it_is_rebooted(tour: Tour) -> None:
     assert rebooted(tour, needed_by="w1") == ["w1"]
 
 
+@step("patch_nodes", new_pod=True, long=True)
+def test_a_node_that_returns_without_its_network_stays_cordoned(tour: Tour) -> None:
+    """kube-proxy and the agents of the pod networks mount this path as a file."""
+    rule = "/etc/tmpfiles.d/broken.conf"
+    tour.sh("w1", f"echo d /run/xtables.lock >{rule}; touch /run/reboot-required")
+    try:
+        run = tour.run(
+            playbook="patch_nodes", extra={"patch_nodes_only": "reboots", "upgrade_cluster_wait_timeout": 30}
+        )
+        (tour.logs / "broken.log").write_text(run.output)
+        assert run.rc and "the pod network does not work on w1" in " ".join(run.output.split()), run.tail()
+        assert " Ready,SchedulingDisabled " in tour.kubectl("cp1", "get node w1")
+    finally:
+        tour.sh("w1", f"rm {rule}; rmdir /run/xtables.lock")
+    tour.play("patch_nodes", patch_nodes_only="reboots")
+    assert "SchedulingDisabled" not in tour.kubectl("cp1", "get nodes")
+
+
 # Backups, and the days on which they are needed
 
 

@@ -65,6 +65,7 @@
         batches: ["{{ __rolling_update_run.hosts | list }}"]
         reason: upgrade_cluster
         state: schedulable
+        pod_network: "{{ 'test_node' not in __rolling_update_stages }}"
         wait_timeout: "{{ upgrade_cluster_wait_timeout }}"
       run_once: true
 

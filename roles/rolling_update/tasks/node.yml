@@ -130,6 +130,7 @@
     batches: [["{{ __rolling_update_node }}"]]
     reason: upgrade_cluster
     state: schedulable
+    pod_network: "{{ 'test_node' not in __rolling_update_stages }}"
     wait_timeout: "{{ upgrade_cluster_wait_timeout }}"
 
 - name: Run the hook after_node
