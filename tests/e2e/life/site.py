@@ -114,7 +114,9 @@ class Client(Access):
     def __init__(self, site: Site) -> None:
         super().__init__(site, site.directory)
         self.workers, self.etcd = site.hosts("workers"), site.hosts("etcd")
-        self.addresses = {name: self.addresses[name] for name in site.node_names}
+        # Cilium, and kube-proxy with nftables, serve node ports only at the Node's address.
+        hosts = site.inventory_data()["all"]["hosts"]
+        self.addresses = {name: hosts[name].get("kubeops_node_ip", self.addresses[name]) for name in site.node_names}
 
     @property
     def tls(self) -> ssl.SSLContext:
