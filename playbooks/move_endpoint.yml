@@ -104,7 +104,7 @@
 
     - name: Check the endpoint in Cilium's chart
       kubeops.cluster.node_step: &cilium
-        function: nodes/endpoint_cilium.py:chart
+        function: nodes/endpoint_cilium.py:move
         per_host: {config_maps: __endpoint_cluster}
       register: __endpoint_cilium
       when: inventory_hostname == ansible_play_hosts | first

@@ -5,22 +5,21 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
+from ..._run.control_plane import ControlPlanes
 from ..._run.host import Host
 from ..._run.inputs import PerHost
-from ..._run.step import RoleStep, Steps
+from ..._run.step import Steps, procedure
 from ..charts import cilium, cilium_rollout
 from .endpoint import cilium_behind
 
 
-def chart(host: Host, *, config_maps: PerHost) -> dict[str, Any] | None:
-    """None unless the inventory manages a Cilium that uses another endpoint."""
-    return cilium.wanted(host) if host.get("kubeops_cni") and cilium_behind(host, config_maps) else None
+def move(planes: ControlPlanes, host: Host, options: Mapping[str, Any], *, config_maps: PerHost) -> dict[str, Any]:
+    """Deploy the chart, if the inventory manages a Cilium that uses another endpoint."""
+    due = cilium_behind(host, config_maps) and host.get("kubeops_cni") and cilium.wanted(host) is not None
+    return cilium_rollout.apply(planes, host, options) if due else {}
 
 
-STEPS: Steps = {
-    "endpoint_cilium": RoleStep(
-        "move_endpoint", "", chart, compared=False, whole_cluster=True, procedure=cilium_rollout.apply
-    ),
-}
+STEPS: Steps = {"endpoint_cilium": procedure("move_endpoint", move)}
