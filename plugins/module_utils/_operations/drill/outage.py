@@ -19,8 +19,10 @@ UNIT = "kubeops-drill-end"
 FAMILIES = ("-4", "-6")
 # Missing if the kernel was booted without IPv6.
 IPV6 = "/proc/net/if_inet6"
-# Priorities of routing rules that precede all others except the local table's, see ip-rule(8).
+# Priorities of routing rules that precede all others, see ip-rule(8).
 SSH, CUT, ON = "1", "2", "3"
+# Tells them from other rules with these priorities. No routing daemon in /etc/iproute2/rt_protos has this number.
+OURS = ("protocol", "147")
 CGROUP = "kubepods"
 # Stopping it releases the virtual IP. A node that is only isolated would still answer ARP for it.
 KEEPALIVED = "keepalived"
@@ -32,7 +34,7 @@ def begin(runner: Runner, seconds: int, ssh_port: int) -> None:
     try:
         for family in FAMILIES if Path(IPV6).exists() else FAMILIES[:1]:
             for words in rules(ssh_port):
-                runner.run(["ip", family, "rule", "add", *words], timeout=30)
+                runner.run(["ip", family, "rule", "add", *OURS, *words], timeout=30)
         runner.run(["systemctl", "stop", KEEPALIVED], timeout=120, check=False)
         kubelet_unit.stop(runner)
         kill(in_pods())
@@ -45,6 +47,8 @@ def rules(ssh_port: int) -> list[list[str]]:
     """Return routing rules that drop all outgoing traffic except SSH replies, so the drill can be ended (pure)."""
     return [
         ["priority", ON, "nop"],
+        # Incoming packets and loopback need it. Cilium's pkg/datapath/linux/node.go moves the kernel's from 0 to 100.
+        ["priority", SSH, "lookup", "local"],
         ["priority", SSH, "ipproto", "tcp", "sport", str(ssh_port), "goto", ON],
         ["priority", CUT, "blackhole"],
     ]
@@ -52,7 +56,8 @@ def rules(ssh_port: int) -> list[list[str]]:
 
 def ending() -> list[str]:
     """Return the idempotent commands that recover the node (pure)."""
-    rules_gone = [f"ip {family} rule delete priority {priority}" for family in FAMILIES for priority in (CUT, SSH, ON)]
+    delete = f"rule delete {' '.join(OURS)} priority"
+    rules_gone = [f"ip {family} {delete} {priority}" for family in FAMILIES for priority in (CUT, SSH, SSH, ON)]
     balancer = f"if systemctl is-enabled --quiet {KEEPALIVED}; then systemctl start {KEEPALIVED}; fi"
     return [*rules_gone, balancer, "systemctl start kubelet"]
 

@@ -3,6 +3,9 @@
 
 from __future__ import annotations
 
+import os
+import shutil
+import subprocess
 from collections.abc import Sequence
 from types import SimpleNamespace
 from typing import Any
@@ -36,7 +39,7 @@ def test_the_way_back_is_there_before_anything_is_cut(monkeypatch: pytest.Monkey
     assert timer < first_cut < stops[0] < stops[1]
     assert "--on-active=300s" in runner.commands[timer]
     assert runner.commands[timer].endswith("systemctl start kubelet")
-    assert "ip -6 rule add priority 1 ipproto tcp sport 2222 goto 3" in runner.commands
+    assert "ip -6 rule add protocol 147 priority 1 ipproto tcp sport 2222 goto 3" in runner.commands
 
 
 def test_a_kernel_without_ipv6_has_no_such_rules(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -46,10 +49,34 @@ def test_a_kernel_without_ipv6_has_no_such_rules(monkeypatch: pytest.MonkeyPatch
     outage.begin(runner, 300, 22)
 
 
-def test_every_rule_is_removed_again() -> None:
-    added = {words[words.index("priority") + 1] for words in outage.rules(22)}
-    for family in outage.FAMILIES:
-        assert {one.split()[-1] for one in outage.ending() if f"ip {family} rule delete" in one} == added
+@pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("ip"), reason="needs root and ip, for a network namespace")
+@pytest.mark.parametrize("local_priority", [0, 1, 100])
+@pytest.mark.parametrize(
+    ("family", "own", "peer"), [("-4", "192.0.2.1/24", "192.0.2.2"), ("-6", "2001:db8::1/64 nodad", "2001:db8::2")]
+)
+def test_only_ssh_and_loopback_work_wherever_the_local_rule_is(
+    monkeypatch: pytest.MonkeyPatch, local_priority: int, family: str, own: str, peer: str
+) -> None:
+    monkeypatch.setattr(outage, "in_pods", list)
+    runner: Any = Recorder()
+    outage.begin(runner, 300, 22)
+    ip, address = f"ip {family}", own.partition("/")[0]
+    ending = [command for command in outage.ending() if command.startswith("ip ")]
+    script = [
+        "set -e; ip link add eth0 type veth peer name eth1; for name in lo eth0 eth1; do ip link set $name up; done",
+        f"ip address add {own} dev eth0",
+        f"{ip} rule delete priority 0; {ip} rule add priority {local_priority} lookup local protocol kernel",
+        f"before=$({ip} rule)",
+        *(command for command in runner.commands if command.startswith("ip ")),
+        f"{ip} route get {address} from {peer} iif eth0 ipproto tcp sport 40000 dport 22 | grep ^local",
+        f"{ip} route get {address} | grep ^local",
+        f"{ip} route get {peer} ipproto tcp sport 22",
+        f"if {ip} route get {peer} ipproto tcp sport 10250; then exit 1; fi",
+        "set +e",
+        *ending * 2,
+        f'test "$({ip} rule)" = "$before"',
+    ]
+    subprocess.run(["unshare", "--net", "sh", "-xc", "\n".join(script)], check=True)
 
 
 def test_a_node_that_cannot_be_cut_off_is_brought_back_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
