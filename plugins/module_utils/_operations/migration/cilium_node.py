@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import json
-import re
 from collections.abc import Iterator
 from ipaddress import ip_address, ip_network
 from pathlib import Path
@@ -23,9 +22,6 @@ RP_FILTER = Path("/proc/sys/net/ipv4/conf")
 STRICT, LOOSE = "1", "2"
 # systemd applies it to each interface that appears, as flannel's does after a boot.
 LOOSE_FILE = "/run/sysctl.d/99-zzz-kubeops-migration.conf"
-# Those of its proxies: pkg/datapath/linux/linux_defaults/linux_defaults.go
-ROUTE_TABLES = ("2004", "2005")
-FILTER = re.compile(r"pref (\d+) bpf .*handle (\S+) cil_")
 
 
 def hide_configurations() -> None:
@@ -83,18 +79,6 @@ def _mode(interface: str) -> str:
     return (files.read_text(f"{RP_FILTER}/{interface}/rp_filter") or "").strip()
 
 
-def restore_kernel(runner: Runner) -> None:
-    """After the agent's files have been removed: detach its programs, and undo its routing rules and rp_filter.
-
-    Before Linux 6.6, the programs on the node's interfaces are filters of tc, which outlive their pinned files.
-    """
-    for interface in reset_probe.interfaces(runner) if runner.which("tc") else ():
-        for direction in ("ingress", "egress"):
-            place = ["dev", interface, direction]
-            shown = runner.run(["tc", "filter", "show", *place], check=False).stdout
-            for priority, handle in FILTER.findall(shown):
-                runner.run(["tc", "filter", "delete", *place, "pref", priority, "handle", handle, "bpf"], check=False)
-    for table in ROUTE_TABLES:
-        runner.run(["ip", "rule", "flush", "table", table], check=False)
-        runner.run(["ip", "route", "flush", "table", table], check=False)
+def restore_rp_filter(runner: Runner) -> None:
+    """After the agent's file in /etc/sysctl.d has been removed."""
     runner.run(["sysctl", "--system", "--pattern", r"^net\.ipv4\.conf\.all\.rp_filter"], check=False)

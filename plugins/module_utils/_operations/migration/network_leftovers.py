@@ -14,11 +14,11 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from ..._core import files
-from ..._core.plan import Step
+from ..._core.plan import Step, refuse
 from ..._core.runner import Runner
 from ..._host.firewall import netlink
 from ..._network.cni import bridge, policy_manifest
-from ..reset import act, firewall, mounts, ownership, plan, probe
+from ..reset import act, cilium, firewall, mounts, ownership, plan, probe
 from .network_model import BRIDGE, CALICO, CILIUM, FLANNEL, INTERFACES, NETWORK_NAMES
 
 CNI_BINARIES = ("/opt/cni/bin", "/usr/lib/cni", "/usr/libexec/cni")
@@ -69,12 +69,7 @@ TRACES = {
         protocol=ownership.CALICO_PROTOCOL,
     ),
     CILIUM: Traces(
-        (
-            "/run/cilium",
-            "/sys/fs/bpf/cilium",
-            "/sys/fs/bpf/tc/globals/cilium_*",
-            "/etc/sysctl.d/99-zzz-override_cilium.conf",
-        ),
+        ("/run/cilium", cilium.MAPS, "/etc/sysctl.d/99-zzz-override_cilium.conf"),
         binaries=("cilium-cni",),
         tunnels="cilium_",
         rules="(OLD_)?CILIUM_|cilium(-feeder)?: ",
@@ -123,9 +118,18 @@ def remove_addresses(runner: Runner, plugin: str) -> None:
         _carry_out(runner, [*_tunnels(runner, TRACES[plugin]), *_rules(runner, plugin)])
 
 
+def require_removable(runner: Runner, plugin: str) -> None:
+    """Raise Refusal if remove_all could cut the node off the network."""
+    if plugin == CILIUM:
+        refuse(tuple(cilium.refusals(map(str, probe.matching(cilium.MAPS)), has_tc=bool(runner.which("tc")))))
+
+
 def remove_all(runner: Runner, plugin: str, keep: str) -> None:
     """Everything, after its pods and its agent have ended. keep: a CNI configuration that is not its own."""
     traces = TRACES[plugin]
+    require_removable(runner, plugin)
+    if plugin == CILIUM:
+        _carry_out(runner, _steps(plan.DETACH, [plugin]))
     if traces.unit and Path(bridge.UNIT).exists():
         act.stop(runner, [Step(plan.STOP, traces.unit, "", {"enabled": True})])
     remove_configurations(plugin, keep=keep)

@@ -171,6 +171,8 @@ def leave(runner: Runner, settings: Settings) -> bool:
     Cilium, both agents stop: flanneld sets the routes that Cilium has replaced when it starts again.
     """
     move = Move.of(settings)
+    if move.replaces_plugin:
+        network_leftovers.require_removable(runner, move.unwanted["plugin"])
     cilium_node.show_configurations()
     if move.replaces_plugin and move.plugin != CILIUM:
         _required_configuration(move.plugin, CONFIGURATION_SECONDS)
@@ -237,7 +239,7 @@ def join(runner: Runner, settings: Settings) -> bool:
             return True
         if move.has_cilium:  # its route to the node's pod CIDR would hide that of flannel's bridge
             network_leftovers.remove_all(runner, CILIUM, keep=CHOICE)
-            cilium_node.restore_kernel(runner)
+            cilium_node.restore_rp_filter(runner)
         if move.replaces_plugin:
             network_leftovers.remove_pod_state(runner, move.unwanted["plugin"])
             files.write_atomic(CHOICE, _required_configuration(move.plugin, 0))

@@ -19,7 +19,7 @@ from ..._core.runner import Runner
 from ..._host.firewall import manage, netlink
 from ..._host.runtime import cri
 from ..._kubeadm import journal
-from . import mounts, ownership, plan, probe
+from . import cilium, mounts, ownership, plan, probe
 
 UNIT_SECONDS = 120.0
 UNMOUNT_SECONDS = 60.0
@@ -99,6 +99,23 @@ def _no_pod_network() -> Iterator[None]:
         yield
     finally:
         files.remove(STAND_IN)
+
+
+def _detach_cilium(runner: Runner, _step: Step) -> None:
+    """Fails if anything is left, so that the maps stay. The kernel releases a link a moment after its pin."""
+
+    def attempt() -> str:
+        errors = [runner.run(argv, check=False, timeout=UNIT_SECONDS).stderr for argv in cilium.detaching(runner)]
+        left = [" ".join(argv) for argv in cilium.detaching(runner)]
+        return "; ".join([*left, *filter(None, map(str.strip, errors))]) if left else ""
+
+    delete(Path(cilium.LINKS))
+    if failed := clock.watch(attempt, operator.not_, NETWORK_SECONDS):
+        raise KubeopsError(
+            "Cilium cannot be detached from the network",
+            seen=failed,
+            fix="reboot the machine, then run the playbook again",
+        )
 
 
 def _unmount(runner: Runner, step: Step) -> None:
@@ -220,6 +237,7 @@ def _edit(_runner: Runner, step: Step) -> None:
 
 _ACTIONS: Mapping[str, Callable[[Runner, Step], None]] = {
     plan.REMOVE: _remove_pods,
+    plan.DETACH: _detach_cilium,
     plan.UNMOUNT: _unmount,
     plan.INTERFACE: _delete_interface,
     plan.ADDRESSES: _delete_addresses,

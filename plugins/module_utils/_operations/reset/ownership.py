@@ -23,6 +23,7 @@ from ..._host.runtime import files as runtime_files
 from ..._network.cni import bridge, policy_manifest
 from ..._network.load_balancer.model import CHECK_SCRIPT, FIRST_STATES, HAPROXY_CONFIG, KEEPALIVED_CONFIG
 from ..etcd_instance import unit as etcd_unit
+from . import cilium
 
 OURS = str(PurePosixPath(files.BACKUP_ROOT).parent)
 CNI_CONFIGURATION = "/etc/cni/net.d"
@@ -87,9 +88,8 @@ PLACES = (
     Place("/sys/fs/bpf/calico"),
     Place("/sys/fs/bpf/tc/globals/cali_*"),
     Place("/run/cilium"),
-    # Pinned eBPF links and maps. Deleting a link detaches its program, such as the one that translates Services.
-    Place("/sys/fs/bpf/cilium"),
-    Place("/sys/fs/bpf/tc/globals/cilium_*"),
+    Place(cilium.LINKS),
+    Place(cilium.MAPS),
     Place("/etc/sysctl.d/99-zzz-override_cilium.conf"),
     # The container runtime reads its defaults at its next start. Its settings may have passwords of registries.
     Place("/etc/containerd/config.toml", marked=True),

@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decides what a reset removes from a machine, and in which order (pure).
 
-Nothing is deleted while it may be in use: first units, then pods, then what was mounted for them, then the network,
-then files. The files that identify the machine's role are deleted last, so that an interrupted run can resume.
+Nothing is deleted while it may be in use: first units, then pods, Cilium's programs, the pods' mounts, the network,
+and files. The files that identify the machine's role are deleted last, so that an interrupted run can resume.
 """
 
 from __future__ import annotations
@@ -15,17 +15,18 @@ from dataclasses import dataclass, field
 from ..._core.plan import Plan, Refused, Step
 from ..._host.systemd.unit import UnitState
 from ..etcd_instance import unit as etcd_unit
-from . import firewall, kubelet_root, mounts, ownership
+from . import cilium, firewall, kubelet_root, mounts, ownership
 
 STOP, REMOVE, UNMOUNT, DELETE, EDIT = "stop", "remove", "unmount", "delete", "edit"
 INTERFACE, ADDRESSES, ROUTES = "delete interface", "delete addresses of", "delete routes of"
 RULES, TABLE, SET = "delete rules of", "delete table", "delete set"
-SET_ASIDE = "set aside"
+SET_ASIDE, DETACH = "set aside", "detach"
 CLOSE = "remove the cluster's rules from"
 # What may be done together, one after the other.
 STAGES = (
     (STOP,),
     (REMOVE,),
+    (DETACH,),
     (UNMOUNT,),
     (INTERFACE, ADDRESSES, ROUTES, RULES, TABLE, SET, CLOSE),
     (DELETE, SET_ASIDE, EDIT),
@@ -60,6 +61,7 @@ class Observed:
         mounts: mount points in the order in which they were mounted.
         saved: output of iptables-save by the name of the program without "-save".
         tables: of nftables, as "ip kube-proxy". sets: names of ipsets. routes: destination by protocol.
+        detaching: the commands that remove what Cilium has attached.
         tunnel_in_use: whether the IP-in-IP interface has an address.
         hosts: content of /etc/hosts. hosts_templates: of cloud-init's templates for it, by path.
         kubelet_unit: content of ownership.LOCAL_KUBELET_UNIT.
@@ -70,6 +72,8 @@ class Observed:
     pods: tuple[Pod, ...] = ()
     mounts: tuple[str, ...] = ()
     interfaces: tuple[str, ...] = ()
+    detaching: tuple[tuple[str, ...], ...] = ()
+    has_tc: bool = True
     tunnel_in_use: bool = False
     routes: tuple[tuple[str, str], ...] = ()
     saved: Mapping[str, str] = field(default_factory=dict)
@@ -94,6 +98,7 @@ def make(seen: Observed) -> Plan:
     steps = (
         *_units(seen),
         *_pods(seen),
+        *_cilium(seen),
         *_mounts(seen),
         *_network(seen),
         *_firewall(seen),
@@ -103,7 +108,7 @@ def make(seen: Observed) -> Plan:
     shown = [line for step in steps for line in step.data.get("shown", (f"{step.action} {step.target}",))]
     return Plan(
         steps,
-        tuple(_mounted_elsewhere(seen, steps)),
+        (*_mounted_elsewhere(seen, steps), *cilium.refusals(seen.files, has_tc=seen.has_tc)),
         before="".join(f"{line}\n" for line in shown),
         warnings=tuple(_warnings(seen)),
     )
@@ -139,6 +144,12 @@ def _pods(seen: Observed) -> Iterator[Step]:
 
 def _turn(pod: Pod) -> int:
     return 2 if pod.source == _STATIC else int(pod.namespace in _SYSTEM)
+
+
+def _cilium(seen: Observed) -> Iterator[Step]:
+    if seen.detaching or cilium.LINKS in seen.files:
+        shown = [f"{DETACH} Cilium", *map(" ".join, seen.detaching)]
+        yield Step(DETACH, "Cilium", "its eBPF programs or routing rules are in use", {"shown": shown})
 
 
 def _mounted_for_pods(seen: Observed) -> tuple[str, ...]:

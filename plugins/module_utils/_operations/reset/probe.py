@@ -22,7 +22,7 @@ from ..._host.runtime import cri
 from ..._host.runtime.model import RUNTIMES
 from ..._host.systemd.probe import read_units
 from ..._kube import static_pod
-from . import kubelet_root, mounts, ownership
+from . import cilium, kubelet_root, mounts, ownership
 from .plan import Observed, Pod
 
 TIMEOUT = 30.0
@@ -55,6 +55,8 @@ def observe(runner: Runner, request: Request) -> Observed:
         pods=tuple(pods(runner)),
         mounts=mounted(),
         interfaces=tuple(interfaces(runner)),
+        detaching=tuple(cilium.detaching(runner)),
+        has_tc=bool(runner.which("tc")),
         tunnel_in_use=bool(runner.run(["ip", "-4", "address", "show", ownership.IPIP_TUNNEL], check=False).stdout),
         routes=tuple(routes(runner)),
         saved=saved_rules(runner),

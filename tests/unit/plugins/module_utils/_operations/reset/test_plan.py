@@ -120,6 +120,25 @@ def test_file_systems_of_others_are_named(mounted: str, refused: bool) -> None:
     assert [mounted in refusal.evidence for refusal in plan.make(seen).refusals] == [True] * refused
 
 
+@pytest.mark.parametrize(
+    ("attached", "links", "detached"), [(True, False, True), (False, True, True), (False, False, False)]
+)
+def test_cilium_is_detached_after_its_pods_and_before_all_else(attached: bool, links: bool, detached: bool) -> None:
+    seen = replace(NODE, units={}, detaching=(("tc", "filter"),) * attached, files=("/sys/fs/bpf/cilium",) * links)
+    assert [step.action for step in plan.next_stage(plan.make(seen))] == [plan.REMOVE]
+    after_pods = plan.next_stage(plan.make(replace(seen, pods=())))
+    assert [step.action for step in after_pods] == [plan.DETACH if detached else plan.UNMOUNT]
+
+
+@pytest.mark.parametrize(
+    ("pinned", "has_tc", "refused"),
+    [("cilium_calls_netdev_00002", False, True), ("cilium_calls_netdev_00002", True, False), ("cali_v4", False, False)],
+)
+def test_ciliums_maps_stay_without_tc(pinned: str, has_tc: bool, refused: bool) -> None:
+    found = plan.make(Observed(files=(f"/sys/fs/bpf/tc/globals/{pinned}",), has_tc=has_tc))
+    assert [refusal.rule for refusal in found.refusals] == ["reset.tc_missing"] * refused
+
+
 def test_data_of_another_etcd_stays() -> None:
     data = ("/var/lib/etcd/member",)
     others = plan.make(Observed(units=units(etcd="active"), etcd_data=data))
