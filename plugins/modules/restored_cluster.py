@@ -26,9 +26,10 @@ options:
       - V(trusted) writes the CAs into etcd, and deletes O(revoked). The API servers must be stopped.
       - V(updated) changes the other objects through this node's API server.
       - V(ready) deletes the Nodes in O(stale), and waits for CoreDNS and kube-proxy on O(nodes).
+      - V(repaired) replaces the CiliumEndpoints that have an old address of their pod.
       - V(verified) waits until this node reaches O(targets).
     type: str
-    choices: [observed, saved, trusted, updated, ready, verified, absent]
+    choices: [observed, saved, trusted, updated, ready, repaired, verified, absent]
     default: observed
   machines:
     description: The values of RV(machine) that all control plane nodes share.
@@ -123,7 +124,16 @@ from ..module_utils._etcd import argspec
 from ..module_utils._etcd.gateway import first_answer
 from ..module_utils._kubeadm.privileged import privileged
 from ..module_utils._network.cni import policy_manifest
-from ..module_utils._operations.restored import access, before, installed, nodes, trust, update, verify
+from ..module_utils._operations.restored import (
+    access,
+    before,
+    cilium_endpoints,
+    installed,
+    nodes,
+    trust,
+    update,
+    verify,
+)
 from ..module_utils._operations.restored.model import Machines, digest
 
 
@@ -186,6 +196,11 @@ def _ready(module: AnsibleModule) -> dict[str, Any]:
         return {**planned.as_result(), "targets": verify.addons(api, given["nodes"], given["timeout"])}
 
 
+def _repaired(module: AnsibleModule) -> dict[str, Any]:
+    with privileged() as api:
+        return cilium_endpoints.replace(api, module.params["timeout"], module.check_mode).as_result()
+
+
 def _verified(module: AnsibleModule) -> dict[str, Any]:
     verify.services(module.params["targets"], module.params["timeout"])
     return {"changed": False}
@@ -204,6 +219,7 @@ STATES = {
     "trusted": _trusted,
     "updated": _updated,
     "ready": _ready,
+    "repaired": _repaired,
     "verified": _verified,
     "absent": _absent,
 }

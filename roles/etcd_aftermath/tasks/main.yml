@@ -97,6 +97,13 @@
   delegate_to: "{{ __etcd_aftermath_updater.host | default(inventory_hostname) }}"
   run_once: true
 
+- name: Replace the CiliumEndpoints that have old addresses
+  kubeops.cluster.restored_cluster: &repaired
+    state: repaired
+    timeout: "{{ etcd_aftermath_timeout }}"
+  delegate_to: "{{ __etcd_aftermath_updater.host | default(inventory_hostname) }}"
+  run_once: true
+
 - name: Wait until DNS and Services work
   kubeops.cluster.restored_cluster:
     state: verified
@@ -111,3 +118,9 @@
   ansible.builtin.include_role: {name: kubeops.cluster.cluster_verify, tasks_from: try_pods}
   vars: {__cluster_verify_done: the data is restored}
   when: __etcd_aftermath_ready.targets | default({}) | length > 0
+
+# A kubelet can renew its Lease before it has corrected the snapshot's pod status.
+- name: Replace the CiliumEndpoints of pods that were reported late
+  kubeops.cluster.restored_cluster: *repaired
+  delegate_to: "{{ __etcd_aftermath_updater.host | default(inventory_hostname) }}"
+  run_once: true

@@ -27,6 +27,11 @@
         - __rebuild_cluster_ready is not skipped
         - __rebuild_cluster_options | length > 0
 
+- name: Replace the CiliumEndpoints that have old addresses
+  kubeops.cluster.restored_cluster:
+    state: repaired
+  when: inventory_hostname == __rebuild_cluster.first
+
 # The record stays on all hosts until none needs another run.
 - name: Require every host to be rebuilt
   kubeops.cluster.role_plan: {function: "etcd/etcd_restore.py:refuse_partial"}

@@ -1,0 +1,4 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+bugfixes:
+  - restore_etcd, rescue_etcd, rebuild_cluster - replace CiliumEndpoints that have an old address of their pod.
