@@ -2,3 +2,4 @@
 ---
 bugfixes:
   - restore_etcd, rescue_etcd, rebuild_cluster - replace CiliumEndpoints that have an old address of their pod.
+  - restore_etcd - keep a working Cilium if the snapshot has another version or API address.

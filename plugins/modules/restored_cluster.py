@@ -24,12 +24,13 @@ options:
       - V(observed) reads the files of a control plane node, and the cluster if its API server responds.
       - V(saved) also keeps that, O(revoked) and O(network) in a file, and V(absent) removes the file.
       - V(trusted) writes the CAs into etcd, and deletes O(revoked). The API servers must be stopped.
+      - V(kept) writes the saved objects of Cilium into etcd, if its image or API address differs there.
       - V(updated) changes the other objects through this node's API server.
       - V(ready) deletes the Nodes in O(stale), and waits for CoreDNS and kube-proxy on O(nodes).
       - V(repaired) replaces the CiliumEndpoints that have an old address of their pod.
       - V(verified) waits until this node reaches O(targets).
     type: str
-    choices: [observed, saved, trusted, updated, ready, repaired, verified, absent]
+    choices: [observed, saved, trusted, kept, updated, ready, repaired, verified, absent]
     default: observed
   machines:
     description: The values of RV(machine) that all control plane nodes share.
@@ -90,6 +91,7 @@ before:
     - C(dns_cache) says whether the kubelet uses the DNS cache.
     - C(network_policies) says whether the NetworkPolicy controller has run on the node.
     - C(node_networks) has the pod CIDRs of each Node, and whether a migration has labelled it.
+    - C(cilium) has the C(version) of a Cilium that the restore can keep, and is otherwise empty.
     - C(uid) is that of the namespace C(kube-system).
   returned: with V(observed) and V(saved)
   type: dict
@@ -127,6 +129,7 @@ from ..module_utils._network.cni import policy_manifest
 from ..module_utils._operations.restored import (
     access,
     before,
+    cilium,
     cilium_endpoints,
     installed,
     nodes,
@@ -146,6 +149,7 @@ def _observed(module: AnsibleModule) -> dict[str, Any]:
     keys = {"access": list(found.access), "revoked": before.revoked(), "uid": found.uid}
     network: dict[str, Any] = {"network": before.network(), "dns_cache": before.uses_dns_cache()}
     network["network_policies"] = Path(policy_manifest.STATE).exists()
+    network["cilium"] = {"version": found.cilium["version"]} if found.cilium else {}
     network["node_networks"] = {name: nodes.network(node) for name, node in found.nodes.items()}
     return {
         "changed": saving,
@@ -171,6 +175,17 @@ def _trusted(module: AnsibleModule) -> dict[str, Any]:
         warnings += [f"Revoked access is back. Delete the {access.object_of(key)}." for key in left]
         return {"changed": deleted, "warnings": warnings}
     return {"changed": deleted or bool(values)}
+
+
+def _kept(module: AnsibleModule) -> dict[str, Any]:
+    """A failure must not keep the API servers stopped."""
+    saved = before.saved().cilium
+    if module.check_mode or not saved:
+        return {"changed": False}
+    try:
+        return {"changed": clock.watch(lambda: cilium.keep(cilium.etcd(), saved), lambda _changed: True, 30)}
+    except KubeopsError as error:
+        return {"changed": True, "warnings": [f"Cilium may return to the snapshot's version, because {error}"]}
 
 
 def _updated(module: AnsibleModule) -> dict[str, Any]:
@@ -217,6 +232,7 @@ STATES = {
     "observed": _observed,
     "saved": _observed,
     "trusted": _trusted,
+    "kept": _kept,
     "updated": _updated,
     "ready": _ready,
     "repaired": _repaired,

@@ -21,6 +21,13 @@
                 revoked=__etcd_restore_changes.revoked | default([]), per_host={'seen': '__etcd_restore_seen'}) }}
   when: not ansible_check_mode and __etcd_restore.first
 
+# Any control plane node may be the only one that has saved it.
+- name: Keep the running Cilium if the snapshot has another version or API address
+  kubeops.cluster.restored_cluster:
+    state: kept
+  throttle: 1
+  when: __etcd_restore_seen.before.cilium | default({}) | length > 0
+
 # Otherwise a later rescue would delete access that has been granted again.
 - name: Forget the revoked access
   when: __etcd_restore_seen.before.revoked | default([]) | length > 0 and not ansible_check_mode

@@ -26,7 +26,8 @@ MIRROR_PODS = tuple(f"/registry/pods/kube-system/{name}-".encode() for name in s
 PREFIXES = (NODES, DAEMON_SETS, MIGRATION, *MIRROR_PODS, CLUSTER[0], KUBELET[0], ROOT_CA[0], CLUSTER_INFO[0])
 _MAGIC = b"k8s\0"
 _RAW, _METADATA, _LABELS, _DATA, _STATUS, _ADDRESSES = 2, 1, 11, 2, 3, 5
-_SPEC, _CONTAINERS, _ENV = 2, 2, 7
+_SPEC, _TEMPLATE, _CONTAINERS = 2, 2, 2
+NAME, IMAGE, ENV = 1, 2, 7
 _ANNOTATIONS, _POD_CIDRS = 12, 7
 
 
@@ -79,8 +80,14 @@ def proxy_variables(values: Mapping[bytes, bytes], names: Iterable[str]) -> list
     return sorted(name for name in found if name.lower().endswith("_proxy"))
 
 
+def containers(daemon_set: bytes) -> list[bytes]:
+    """Those in the template of a DaemonSet (k8s.io/api/apps/v1); none if it is encrypted."""
+    template = grpc.field(grpc.field(_object(daemon_set), _SPEC), _TEMPLATE)
+    return grpc.repeated(grpc.field(template, _SPEC), _CONTAINERS)
+
+
 def _variables(pod: bytes) -> set[str]:
-    return {name for name, __ in _pairs(grpc.field(grpc.field(_object(pod), _SPEC), _CONTAINERS), _ENV)}
+    return {name for name, __ in _pairs(grpc.field(grpc.field(_object(pod), _SPEC), _CONTAINERS), ENV)}
 
 
 def _object(value: bytes) -> bytes:

@@ -25,7 +25,7 @@ from ..._kube.api import ApiClient, object_path
 from ..._kubeadm.local_health import API_SERVER
 from ..._kubeadm.privileged import privileged
 from ..._network.dns import cache
-from . import access, nodes
+from . import access, cilium, nodes
 from .model import DNS_RECORD, SETTINGS, Before, Machines, digest, is_managed
 
 FILE = f"{paths.STATE}/before-restore.json"
@@ -89,10 +89,11 @@ def _read(api: ApiClient) -> Before:
         if (item := api.get(key.path)) and is_managed(item, "spec", "template", "spec") and workload.rolled_out(item)
     }
     found = {node["metadata"]["name"]: nodes.essentials(node) for node in api.items(object_path("nodes", ""))}
+    known = Before(settings, addons, found, cilium=cilium.read(api))
     with suppress(KubeopsError):  # one Secret that cannot be decrypted fails the list; the plan warns
         system = api.get(object_path("namespaces", "kube-system")) or {}
-        return Before(settings, addons, found, access.present(api), system.get("metadata", {}).get("uid", ""))
-    return Before(settings, addons, found)
+        return replace(known, access=access.present(api), uid=system.get("metadata", {}).get("uid", ""))
+    return known
 
 
 def save(before: Before, revoked_keys: Sequence[str] = (), parts: Mapping[str, str] | None = None) -> None:

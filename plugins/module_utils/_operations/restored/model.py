@@ -44,7 +44,7 @@ class Before:
     """The cluster just before the restore. It is empty if no API server was responding.
 
     settings: by name of the ConfigMap. addons: their workloads. nodes: Node objects by name.
-    access: see access.present. uid: that of the namespace kube-system.
+    access: see access.present. uid: that of the namespace kube-system. cilium: see cilium.read.
     """
 
     settings: Mapping[str, str] = field(default_factory=dict)
@@ -52,6 +52,7 @@ class Before:
     nodes: Mapping[str, Item] = field(default_factory=dict)
     access: Sequence[str] = field(default_factory=list)
     uid: str = ""
+    cilium: Mapping[str, Any] = field(default_factory=dict, repr=False)
 
 
 def agreed(nodes: Sequence[Mapping[str, Any]]) -> Machines:

@@ -40,8 +40,8 @@ PREFIXES = (
     *map(str.encode, access.PREFIXES),
 )
 NOT_KEPT = (
-    "Helm releases, and network settings that are not in the inventory, come from the snapshot. If they have changed, "
-    "or contain the old endpoint, run create_cluster after the restore."
+    "Other Helm releases, and network settings that are not in the inventory, come from the snapshot. If they have "
+    "changed, or contain the old endpoint, run create_cluster after the restore."
 )
 EDITED = (
     "Missing, broken or edited by hand, and taken from the snapshot: the settings in {}. If the inventory has changed "
@@ -87,6 +87,9 @@ def changes(host: Host, *, path: str, seen: PerHost, network: Result) -> dict[st
     reasons = ["kubeops_snapshot names it", *([f"Newer, and kept: {'; '.join(found)}"] if found else [])]
     if network["kept"]:
         reasons.append(f"Updated afterwards, if the snapshot differs: {' and '.join(network['kept'])}")
+        lines.append(f"{reasons[-1]}.")
+    if kept := next((node["cilium"] for node in known if node.get("cilium")), None):
+        reasons.append(f"Kept, if the snapshot has another version or API address: Cilium {kept['version']}".rstrip())
         lines.append(f"{reasons[-1]}.")
     if edited := from_snapshot(values, before):
         lines.append(EDITED.format(", ".join(edited)))
