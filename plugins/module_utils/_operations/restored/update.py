@@ -15,13 +15,14 @@ from ..._core.errors import KubeopsError
 from ..._core.plan import Plan, Step
 from ..._core.runner import Runner
 from ..._health.system_objects import addon_probe, from_kubeadm, workloads
-from ..._health.system_objects.model import KUBEADM_CONFIG, Item, Key
+from ..._health.system_objects.model import CLUSTER_INFO, KUBEADM_CONFIG, Item, Key
+from ..._kube import kubeconfig
 from ..._kube.api import AS_KUBEADM, MERGE_PATCH, ApiClient, object_path
 from ..._kubeadm import api_service, cluster_configuration, credentials
 from ..._kubeadm.addons import KUBE_PROXY, NAMESPACE
 from ..._network.dns.coredns import RESTARTED
 from ..ca_rotation import tokens
-from . import access, nodes, settings
+from . import access, cilium_address, nodes, settings
 from .model import CLUSTER, CREATE, DELETE, DNS_RECORD, REPLACE, UPDATE, Before, Machines
 
 RESTART, READMIT = "restart", "readmit"
@@ -46,9 +47,11 @@ def plan(runner: Runner, api: ApiClient, before: Before, machines: Machines, con
             )
     maps = list(settings.config_maps(restored, before, machines, cluster))
     found = _nodes(api)
+    published = kubeconfig.server(settings.text(restored, CLUSTER_INFO, "kubeconfig")).partition("//")[2]
     steps = (
         *nodes.plan(found, before.nodes),
         *nodes.control_planes({**found, **before.nodes}, control_planes),
+        *cilium_address.plan(api, before, published, machines.endpoint or cluster_configuration.endpoint(cluster)),
         *maps,
         *_addons(api, restored, before, generated if upgraded else {}, {step.data["key"] for step in maps}),
         *_leftovers(api),
@@ -136,6 +139,8 @@ def _apply(api: ApiClient, step: Step) -> None:
     manager = AS_KUBEADM if key.kind == "ConfigMap" and key != DNS_RECORD else ""
     if step.action == READMIT:
         api_service.readmit(api, key.name)
+    elif step.action == cilium_address.REDIRECT:
+        cilium_address.act(api, step)
     elif step.action == DELETE:
         api.delete(key.path)
     elif step.action in (CREATE, REPLACE) and api.get(key.path) is None:

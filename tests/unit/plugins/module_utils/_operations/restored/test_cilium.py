@@ -5,10 +5,12 @@ from __future__ import annotations
 
 import json
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.grpc import with_field
-from ansible_collections.kubeops.cluster.plugins.module_utils._operations.restored import cilium
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.restored import cilium, cilium_address
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.restored.model import Before
 
 RECORDED = json.loads(Path(__file__).with_name("cilium.json").read_text())
 AGENT, KEY = RECORDED["agent"], "daemonsets/kube-system/cilium"
@@ -69,3 +71,27 @@ def test_cilium_is_kept_for_another_image_or_address(snapshot, kept):
 @pytest.mark.parametrize(("ready", "nodes", "works"), [(2, 2, True), (1, 2, True), (1, 3, False), (0, 0, False)])
 def test_a_broken_cilium_is_not_kept(ready, nodes, works):
     assert cilium.works({"status": {"numberReady": ready, "desiredNumberScheduled": nodes}}) is works
+
+
+OLD, NEW = "10.73.113.11:6443", "[fd00::1]:8443"
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "working", "redirected"),
+    [
+        (OLD, NEW, [], ["cilium", "cilium-operator"]),
+        (OLD, NEW, [OLD], []),
+        (OLD, OLD, [], []),
+        (OLD, "", [], []),
+        ("10.73.113.11:8443", NEW, [], []),
+    ],
+)
+def test_only_the_snapshots_endpoint_is_replaced(old, new, working, redirected):
+    api = Mock(items=lambda path: [AGENT if path.endswith("daemonsets") else RECORDED["operator"]])
+    steps = cilium_address.plan(api, Before(cilium={"endpoints": working}), old, new)
+    assert [step.data["key"].name for step in steps] == redirected
+
+
+def test_every_container_gets_the_address():
+    text = json.dumps(AGENT["spec"]["template"]).replace('"10.73.113.11"', '"fd00::1"').replace('"6443"', '"8443"')
+    assert cilium_address.moved(AGENT, NEW) == {"spec": {"template": json.loads(text)}}
