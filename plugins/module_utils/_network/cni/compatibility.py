@@ -69,7 +69,7 @@ def installed(pods: Iterable[Mapping[str, Any]]) -> list[dict[str, str]]:
     pods: Pods, or DaemonSets.
     """
     found = {
-        (AGENTS[container["name"]], _tag(container["image"]), pod["metadata"]["namespace"])
+        (AGENTS[container["name"]], image_tag(container["image"]), pod["metadata"]["namespace"])
         for pod in pods
         for container in pod["spec"].get("template", pod)["spec"]["containers"]
         if container.get("name") in AGENTS
@@ -90,7 +90,8 @@ def cilium_needed(version: str, kernel: str) -> str:
     return newest("cilium", fixed) if exits else ""
 
 
-def _tag(image: str) -> str:
+def image_tag(image: str) -> str:
+    """Empty for an image that has only a digest."""
     return image.partition("@")[0].rpartition("/")[2].partition(":")[2]
 
 

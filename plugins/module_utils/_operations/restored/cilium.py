@@ -100,6 +100,12 @@ def identity(daemon_set: bytes) -> list[bytes]:
     return [daemon_set]
 
 
+def stored_version(daemon_set: bytes) -> str:
+    """The agent's image tag; empty for another DaemonSet, or an encrypted one (pure)."""
+    image = identity(daemon_set)[0]
+    return "" if image == daemon_set else compatibility.image_tag(image.decode()).removeprefix("v")
+
+
 def keep(target: Gateway, saved: Mapping[str, Any]) -> bool:
     """Write the copy if the restored agents differ. Their DaemonSet comes last, so a repeated call finishes the job."""
     values = {key: base64.b64decode(text) for key, text in saved["values"].items()}

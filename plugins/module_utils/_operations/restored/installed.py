@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 from typing import TypedDict
 
@@ -38,6 +39,7 @@ class Installed(TypedDict):
     pod_subnet: str
     pod_cidrs: list[str]
     socket: str
+    kernel: str
 
 
 def observe() -> Installed:
@@ -53,4 +55,5 @@ def observe() -> Installed:
         "pod_subnet": manager.argument("cluster-cidr") if manager.argument(ALLOCATE) == "true" else "",
         "pod_cidrs": re.findall(ranges[1], files.read_text(ranges[0]) or "") if ranges else [],
         "socket": cri.kubelet_socket(),
+        "kernel": os.uname().release,
     }

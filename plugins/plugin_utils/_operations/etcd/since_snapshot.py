@@ -8,16 +8,19 @@ from __future__ import annotations
 import mmap
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from itertools import product
 from pathlib import Path
 from typing import Any
 
+from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import some
 from ....module_utils._core.runner import Programs, Runner
 from ....module_utils._etcd import bolt, packing
 from ....module_utils._etcd.identity import fingerprints
 from ....module_utils._kubeadm import cluster_configuration
+from ....module_utils._network.cni.compatibility import cilium_needed
 from ....module_utils._operations.rebuild import stored
-from ....module_utils._operations.restored import access, settings, trust
+from ....module_utils._operations.restored import access, cilium, settings, trust
 from ....module_utils._operations.restored.model import DNS_RECORD, SETTINGS, Machines, agreed, digest
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._run import commands
@@ -91,6 +94,8 @@ def changes(host: Host, *, path: str, seen: PerHost, network: Result) -> dict[st
     if kept := next((node["cilium"] for node in known if node.get("cilium")), None):
         reasons.append(f"Kept, if the snapshot has another version or API address: Cilium {kept['version']}".rstrip())
         lines.append(f"{reasons[-1]}.")
+    elif not (host.get("cni_force_conflicts") and host.yes("cni_force_conflicts")):
+        refuse_failing_cilium(values, [machine.get("kernel", "") for machine in installed])
     if edited := from_snapshot(values, before):
         lines.append(EDITED.format(", ".join(edited)))
     granted = () if host.yes("etcd_restore_other_cluster") else present_access(values, before)
@@ -104,6 +109,21 @@ def changes(host: Host, *, path: str, seen: PerHost, network: Result) -> dict[st
         "revoked": revoked,
         SHOWN: lines if before["nodes"] or not known else [*lines, UNKNOWN],
     }
+
+
+def refuse_failing_cilium(values: Mapping[bytes, bytes], kernels: Sequence[str]) -> None:
+    """For a restore that cannot keep the running Cilium. kernels: those of the control plane nodes (pure)."""
+    versions = (cilium.stored_version(value) for key, value in values.items() if key.startswith(stored.DAEMON_SETS))
+    for version, kernel in product(versions, kernels):
+        if needed := cilium_needed(version, kernel):
+            raise Refusal(
+                "The snapshot's Cilium exits on the nodes' kernel; nothing was stopped",
+                f"it has {version}, a node runs Linux {kernel}, and there is no working Cilium to keep",
+                "use a newer snapshot, or rescue_etcd if etcd has lost its quorum. Otherwise run with "
+                f"-e cni_force_conflicts=true, and then upgrade Cilium to {needed}. Until then, new pods get no "
+                "network, and the restore's last tests fail",
+                rule="snapshot_cilium",
+            )
 
 
 def present_access(values: Mapping[bytes, bytes], before: Result) -> Sequence[str]:

@@ -4,13 +4,16 @@
 from __future__ import annotations
 
 import json
+from contextlib import nullcontext
 from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.grpc import with_field
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.restored import cilium, cilium_address
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.restored.model import Before
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd import since_snapshot
 
 RECORDED = json.loads(Path(__file__).with_name("cilium.json").read_text())
 AGENT, KEY = RECORDED["agent"], "daemonsets/kube-system/cilium"
@@ -95,3 +98,12 @@ def test_only_the_snapshots_endpoint_is_replaced(old, new, working, redirected):
 def test_every_container_gets_the_address():
     text = json.dumps(AGENT["spec"]["template"]).replace('"10.73.113.11"', '"fd00::1"').replace('"6443"', '"8443"')
     assert cilium_address.moved(AGENT, NEW) == {"spec": {"template": json.loads(text)}}
+
+
+@pytest.mark.parametrize(
+    ("tag", "kernel", "refused"),
+    [("v1.20.1@sha256:0", "7.2.0", True), ("v1.20.1", "6.12.0", False), ("v1.20.6", "7.3", False), ("x", "7.3", False)],
+)
+def test_only_an_agent_that_would_exit_is_refused(tag, kernel, refused):
+    with pytest.raises(Refusal, match="exits on") if refused else nullcontext():
+        since_snapshot.refuse_failing_cilium(cluster(1, daemon_set(tag)), ["6.1.0", kernel])
