@@ -24,7 +24,7 @@ from ..._kube import api_object, static_pod
 from ..._kube.api import ApiClient
 from ..._kubeadm.local_health import API_SERVER
 from ..._network.cni import compatibility
-from ..endpoint.plan import direct_endpoints
+from ..._network.cni.installed import direct_endpoints
 from ..rebuild import stored
 
 # The names of the chart's objects begin like this.

@@ -18,7 +18,7 @@ from ..._health.system_objects.model import Item, Key
 from ..._health.system_objects.workloads import pod_spec
 from ..._kube.api import MERGE_PATCH, ApiClient, object_path
 from ..._kube.daemon_set import DaemonSet
-from ..endpoint.plan import direct_endpoints
+from ..._network.cni.installed import direct_endpoints
 from . import cilium
 from .model import Before
 
