@@ -27,7 +27,7 @@ options:
       - V(kept) writes the saved objects of Cilium into etcd, if its image or API address differs there.
       - V(updated) changes the other objects through this node's API server.
       - V(ready) deletes the Nodes in O(stale), and waits for CoreDNS and kube-proxy on O(nodes).
-      - V(repaired) replaces the CiliumEndpoints that have an old address of their pod.
+      - V(repaired) updates the CiliumNodes and CiliumEndpoints that have an old address.
       - V(verified) waits until this node reaches O(targets).
     type: str
     choices: [observed, saved, trusted, kept, updated, ready, repaired, verified, absent]
@@ -131,6 +131,7 @@ from ..module_utils._operations.restored import (
     before,
     cilium,
     cilium_endpoints,
+    cilium_nodes,
     installed,
     nodes,
     trust,
@@ -213,7 +214,9 @@ def _ready(module: AnsibleModule) -> dict[str, Any]:
 
 def _repaired(module: AnsibleModule) -> dict[str, Any]:
     with privileged() as api:
-        return cilium_endpoints.replace(api, module.params["timeout"], module.check_mode).as_result()
+        repairs = (cilium_nodes.restart, cilium_endpoints.replace)
+        plans = [repair(api, module.params["timeout"], module.check_mode) for repair in repairs]
+    return Plan(tuple(step for planned in plans for step in planned.steps)).as_result()
 
 
 def _verified(module: AnsibleModule) -> dict[str, Any]:

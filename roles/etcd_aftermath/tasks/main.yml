@@ -97,7 +97,7 @@
   delegate_to: "{{ __etcd_aftermath_updater.host | default(inventory_hostname) }}"
   run_once: true
 
-- name: Replace the CiliumEndpoints that have old addresses
+- name: Update Cilium's objects that have old addresses
   kubeops.cluster.restored_cluster: &repaired
     state: repaired
     timeout: "{{ etcd_aftermath_timeout }}"
@@ -120,7 +120,7 @@
   when: __etcd_aftermath_ready.targets | default({}) | length > 0
 
 # A kubelet can renew its Lease before it has corrected the snapshot's pod status.
-- name: Replace the CiliumEndpoints of pods that were reported late
+- name: Update Cilium's objects for addresses that were reported late
   kubeops.cluster.restored_cluster: *repaired
   delegate_to: "{{ __etcd_aftermath_updater.host | default(inventory_hostname) }}"
   run_once: true

@@ -27,7 +27,7 @@
         - __rebuild_cluster_ready is not skipped
         - __rebuild_cluster_options | length > 0
 
-- name: Replace the CiliumEndpoints that have old addresses
+- name: Update Cilium's objects that have old addresses
   kubeops.cluster.restored_cluster:
     state: repaired
   when: inventory_hostname == __rebuild_cluster.first
