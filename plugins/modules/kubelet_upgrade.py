@@ -32,12 +32,20 @@ options:
     description:
       - V(running) does everything.
       - V(rebooted) is for after a reboot. It restarts nothing, but waits and checks like V(running).
-      - V(pulled) only pulls those of O(images) that the node does not have.
+      - V(pulled) only pulls the images that O(kubeadm) lists and the node does not have.
     type: str
     choices: [pulled, rebooted, running]
     default: running
-  images:
-    description: Images that the node needs with this version, for O(state=pulled).
+  kubeadm:
+    description: The kubeadm of this version, for O(state=pulled).
+    type: path
+    default: kubeadm
+  configuration:
+    description: The configuration from which it lists the images.
+    type: str
+    default: ""
+  unused:
+    description: Images that the node does not need, without their repository and tag, such as V(etcd).
     type: list
     elements: str
     default: []
@@ -75,7 +83,9 @@ def main() -> None:
         argument_spec={
             "version": {"type": "str", "required": True},
             "state": {"type": "str", "choices": sorted(STATES), "default": "running"},
-            "images": {"type": "list", "elements": "str", "default": []},
+            "kubeadm": {"type": "path", "default": "kubeadm"},
+            "configuration": {"type": "str", "default": ""},
+            "unused": {"type": "list", "elements": "str", "default": []},
             "timeout": {"type": "int", "default": 180},
         },
         supports_check_mode=True,
@@ -89,21 +99,16 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
     return STATES[module.params["state"]](module, Runner(module), target)
 
 
-def pulled(module: AnsibleModule, _runner: Runner, target: str) -> dict[str, Any]:
-    """Pull images before the drain, so that the node is out of service for a shorter time."""
-    runtime = cri.local()
-    missing = [image for image in module.params["images"] if not runtime.image_id(image)]
+def pulled(module: AnsibleModule, runner: Runner, target: str) -> dict[str, Any]:
+    """Pull images before any change, so that one that is not available stops nothing halfway."""
+    params, runtime = module.params, cri.local()
+    argv = [params["kubeadm"], "config", "images", "list", "--config=/dev/stdin"]
+    listed = runner.run(argv, stdin=params["configuration"], timeout=30).stdout.split()
+    needed = [image for image in listed if image.rpartition("/")[2].partition(":")[0] not in params["unused"]]
+    missing = [image for image in needed if not runtime.image_id(image)]
     for image in () if module.check_mode else missing:
-        _pull(runtime, image)
+        containers.require_image(image, runtime)
     return Plan(tuple(Step("pull", image, f"Kubernetes {target} needs it") for image in missing)).as_result()
-
-
-def _pull(runtime: cri.Client, image: str) -> None:
-    try:
-        runtime.pull_image(image)
-    except KubeopsError as error:
-        fix = "check the registry, and the mirrors, proxy and credentials of the container runtime, then run again"
-        raise KubeopsError(f"the image {image} cannot be pulled", error.seen or error.what, fix) from error
 
 
 def rebooted(module: AnsibleModule, runner: Runner, target: str) -> dict[str, Any]:

@@ -51,8 +51,9 @@ cluster:
       C(manager) and C(fields) that it wrote), C(cloud_controllers) (C(node) and C(image)), C(webhooks), C(etcd),
       C(configured) (the version in kubeadm's configuration), C(ingress_nginx) (its namespaces),
       C(selinux_conflicts) (by claim, the pods that use different SELinux labels),
-      C(etcd_pinned) and C(coredns_pinned) (kubeadm's configuration names an image tag of its own), C(run) (C(holder)
-      of the Lease that M(kubeops.cluster.api_probe) writes, and for how many seconds it has been C(silent)),
+      C(etcd_pinned) and C(coredns_pinned) (kubeadm's configuration names an image tag of its own),
+      C(images) (its fields that name images), C(run) (C(holder) of the Lease that
+      M(kubeops.cluster.api_probe) writes, and for how many seconds it has been C(silent)),
       C(evicted_pods) (how many pods a drain would take from each node), and C(drain) (nodes, disruption budgets, the
       pods that could stop a drain, and those that are the only ones of their workloads).
     - C(proxy_mode) (of kube-proxy), C(proxy_mode_changing) (whether a change of it is unfinished), and C(pod_networks)

@@ -56,6 +56,16 @@ def with_etcd_tag(text: str, tag: str) -> str:
     return _LOCAL_ETCD.sub(lambda local: _IMAGE_TAG.sub("", local[0]) + line, text)
 
 
+def images(text: str) -> dict[str, Any]:
+    """Return the fields that name images, in the shape of a ClusterConfiguration."""
+
+    def image(section: Any) -> dict[str, str]:
+        return {name: section[name] for name in ("imageRepository", "imageTag") if name in (section or ())}
+
+    repository, etcd, dns = (simple_yaml.top_level(text, key) for key in ("imageRepository", "etcd", "dns"))
+    return {"imageRepository": repository, "etcd": {"local": image((etcd or {}).get("local"))}, "dns": image(dns)}
+
+
 def disabled_addons(text: str) -> list[str]:
     """Return the add-ons that kubeadm neither installs nor upgrades, although the cluster may have them."""
     parts = {"coredns": "dns", "kube-proxy": "proxy"}

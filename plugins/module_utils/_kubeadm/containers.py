@@ -46,5 +46,6 @@ def require_image(image: str, runtime: cri.Client | None = None) -> None:
         raise KubeopsError(
             f"the image {image} is not on this node and cannot be pulled; no manifest was changed",
             seen=error.seen or error.what,
-            fix="add the image to the registry or to the bundle, then run the same playbook again",
+            fix="add the image to the bundle or the registry, or correct the container runtime's mirrors, proxy and "
+            "credentials. Then run the same playbook again",
         ) from error

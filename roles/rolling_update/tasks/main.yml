@@ -5,9 +5,9 @@
 #
 #   begin.yml                  refuse unusable settings, and take the cluster lock
 #   plan.yml                   <find_unfinished>, finish those nodes, <plan>, and refuse what is unsafe
-#   <prepare_cluster>
 #   step.yml                   once, or for each minor version:
 #     <prepare>                  on all nodes, without changing what runs
+#     <prepare_cluster>          also in a run without a step
 #     snapshot_etcd.yml
 #     <begin>
 #     turns.yml                  each of __rolling_update_static_pods on each control plane node, then their kubelets
@@ -82,9 +82,9 @@
       run_once: true
       when: upgrade_cluster_urls is truthy and __rolling_update_run.stops | length > 0
 
-    - name: Prepare the cluster
+    - name: Prepare the cluster if there is no step
       ansible.builtin.include_role: {name: "{{ __rolling_update_role }}", tasks_from: prepare_cluster}
-      when: "'prepare_cluster' in __rolling_update_stages"
+      when: __rolling_update_run.stops | length == 0 and 'prepare_cluster' in __rolling_update_stages
 
     - name: Change the nodes, and measure API availability
       when: __rolling_update_run.stops | length > 0

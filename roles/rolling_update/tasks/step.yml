@@ -71,6 +71,10 @@
 - name: Act on the check
   ansible.builtin.import_tasks: after_check.yml
 
+- name: Prepare the cluster
+  ansible.builtin.include_role: {name: "{{ __rolling_update_role }}", tasks_from: prepare_cluster}
+  when: "'prepare_cluster' in __rolling_update_stages"
+
 - name: Take a snapshot of etcd
   ansible.builtin.include_tasks: snapshot_etcd.yml
   when:

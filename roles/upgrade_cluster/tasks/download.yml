@@ -39,7 +39,7 @@
           {{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:runtime_socket') }}
       when: inventory_hostname not in groups['control_plane']
 
-- name: Download from the repository and the registry
+- name: Download from the repository
   when: kubeops_package_source | default('repository', true) != 'bundle'
   environment: "{{ __upgrade_cluster_environment }}"
   block:
@@ -52,7 +52,7 @@
         kubernetes_packages_allow_version_change: true
 
     # The installed kubeadm is replaced only when its node is upgraded.
-    - name: Pull the images that the target kubeadm lists
+    - name: Get the target kubeadm, which lists the images
       when: not ansible_check_mode
       block:
         - name: Create a directory for the target kubeadm
@@ -72,35 +72,3 @@
             version: "{{ upgrade_cluster_hop.to }}"
             repository: kubeops-kubernetes
             path: "{{ __upgrade_cluster_release }}/kubeadm"
-
-        # One at a time, for the same reason as with a bundle.
-        - name: Pull images on control planes, one at a time
-          ansible.builtin.command:
-            argv: ["{{ __upgrade_cluster_release }}/kubeadm", config, images, pull, --config=/dev/stdin]
-            stdin: "{{ __upgrade_cluster_options.configuration | string }}"
-          vars:
-            __upgrade_cluster_options: "{{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:images') }}"
-          changed_when: true
-          throttle: 1
-          when: inventory_hostname in groups['control_plane']
-
-        - name: List the images
-          ansible.builtin.command:
-            argv: ["{{ __upgrade_cluster_release }}/kubeadm", config, images, list, --config=/dev/stdin]
-            stdin: "{{ __upgrade_cluster_options.configuration | string }}"
-          vars:
-            __upgrade_cluster_options: "{{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:images') }}"
-          changed_when: false
-          register: __upgrade_cluster_listed
-          when: inventory_hostname not in groups['control_plane']
-
-        - name: Pull images on all workers
-          kubeops.cluster.kubelet_upgrade:
-            state: pulled
-            version: "{{ upgrade_cluster_hop.to }}"
-            images: "{{ __upgrade_cluster_options.images }}"
-          vars:
-            __upgrade_cluster_options: >-
-              {{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:worker_images',
-                        listed=__upgrade_cluster_listed) }}
-          when: inventory_hostname not in groups['control_plane']

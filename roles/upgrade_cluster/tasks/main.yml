@@ -3,8 +3,8 @@
 # The role rolling_update runs an upgrade, and includes these files at their places:
 #
 #   plan.yml                 before each minor version: plan, and check the version skew
+#   prepare.yml              on all nodes, without changing what runs: keep_kubeadm.yml, download.yml, pull_images.yml
 #   prepare_cluster.yml      remove a pin of etcd
-#   prepare.yml              on all nodes, without changing what runs: keep_kubeadm.yml, download.yml
 #   patch_etcd.yml           on each control plane node, if the next etcd requires a patch release
 #   upgrade_api_server.yml   on each control plane node: kubeadm upgrade
 #   change_node.yml          on each drained node: install kubeadm, kubelet and kubectl

@@ -20,6 +20,10 @@
     - name: Download binaries and images to every node
       ansible.builtin.include_tasks: download.yml
 
+    - name: Pull the images that a node still lacks, or stop before any change
+      ansible.builtin.include_tasks: pull_images.yml
+      when: not ansible_check_mode
+
 - name: Download binaries to Windows workers
   ansible.builtin.include_role:
     name: kubeops.cluster.windows_worker

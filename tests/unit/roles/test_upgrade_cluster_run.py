@@ -102,7 +102,8 @@ def test_a_worker_that_may_fail_blocks_no_other_node(tmp_path: Path) -> None:
     step = {"any_errors_fatal": True, "block": rolling("step")}
     run = stage.run([step], **known, __rolling_update_index=0)
     assert "w1/v1.36.3/kubeadm not found" in " ".join(run.stdout.split()), run.stdout
-    assert [call.host for call in stage.calls if call.module == "kubelet_upgrade"] == ["w2"], run.stdout
+    restarts = [call for call in stage.calls if call.module == "kubelet_upgrade" and "kubeadm" not in call.asked]
+    assert [call.host for call in restarts] == ["w2"], run.stdout
 
 
 @FULL_ONLY
@@ -203,7 +204,7 @@ cp1: upgrade_cluster_facts, upgrade_plan
 localhost: version_skew
 cp1: submit_plan, node_drain schedulable, api_probe stopped,
   api_probe started, nodes_ready, node_drain drainable
-cp1 w1: hook before_hop of a hop, bundle_install, container_runtime download
+cp1 w1: hook before_hop of a hop, bundle_install, kubelet_upgrade pulled, container_runtime download
 cp1: nodes_ready
 cp1 w1: etcd_backup, hook before_group control_plane
 cp1: api_probe asked, nodes_ready, bundle_install, kubeadm_upgrade, hook before_node control_plane,

@@ -109,6 +109,7 @@ def versions(api: state.ClusterState) -> dict[str, Any]:
             "etcd": _etcd(),
             "etcd_pinned": output.pinned(config, "etcd"),
             "coredns_pinned": output.pinned(config, "dns"),
+            "images": cluster_configuration.images(config),
             "run": lock_record.held(),
         }
 

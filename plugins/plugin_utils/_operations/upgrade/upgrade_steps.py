@@ -18,6 +18,7 @@ from ....module_utils._core.mappings import merge
 from ....module_utils._host.runtime.model import PAUSE, RUNTIMES, sandbox_image
 from ....module_utils._host.runtime.ownership import WRITTEN
 from ....module_utils._kube.static_pod import KUBERNETES
+from ....module_utils._kubeadm.config import ADDONS
 from ..._inventory.cluster_nodes import node_names
 from ..._inventory.kubespray import names as kubespray
 from ..._rules.installation import PACKAGES_BIN_DIR
@@ -29,11 +30,11 @@ from ..._run.run_result import reported
 from ..._run.step import Steps, cluster_step_on_demand, on_demand
 from ..create.control_plane import patches, patches_directory
 from ..create.images import configuration
+from ..etcd.etcd import stacked
 from . import dead_workers
 from .upgrade import CONTROL_PLANE, hops, mode, order, plan_result, skipped, unpins_etcd
 from .upgrade_order import AUTO, GRADUAL, SHARE, sizes
 
-ON_WORKERS = ("kube-proxy", "coredns", "pause")
 # States of the module control_plane_version.
 ETCD_PATCHED, TRIAL = "etcd_patched", "trial"
 
@@ -239,19 +240,30 @@ def runtime_socket(host: Host) -> dict[str, str]:
     return {"socket": RUNTIMES[host["kubeops_container_runtime"]].socket}
 
 
-def images(host: Host) -> dict[str, str]:
-    """The configuration from which the target's kubeadm lists and pulls images."""
-    extra = host.setting("kubeops_kubeadm_extra")
-    if unpins_etcd(host):  # the variable has the cluster's settings from before this run
+def images(host: Host, *, stored: Result | None = None) -> dict[str, Any]:
+    """The configuration from which the target's kubeadm lists its images, and those that this node does not need.
+
+    stored: the cluster's image settings, which kubeadm uses whatever the inventory says. A rehearsal has none.
+    """
+    extra = {"ClusterConfiguration": stored} if stored else host.setting("kubeops_kubeadm_extra")
+    if unpins_etcd(host):  # the pin is removed after the downloads
         extra = merge(extra, {"ClusterConfiguration": {"etcd": {"local": {"imageTag": ""}}}})
     version, socket = host["upgrade_cluster_hop"]["to"], f"unix://{runtime_socket(host)['socket']}"
-    return {"configuration": configuration(version, host["kubeops_image_repository"], socket, extra)}
+    text = configuration(version, host["kubeops_image_repository"], socket, extra)
+    return {"configuration": text, "unused": _unused_images(host)}
 
 
-def worker_images(_host: Host, *, listed: Result) -> dict[str, Any]:
-    """Those of kubeadm's list that run on workers."""
-    images = listed["stdout"].split()
-    return {"images": [image for image in images if image.rpartition("/")[2].partition(":")[0] in ON_WORKERS]}
+def _unused_images(host: Host) -> list[str]:
+    """kubeadm wants a stacked etcd's image even if it does not upgrade it (RunPullImagesCheck in its preflight)."""
+    from_bundle = host["kubeops_package_source"] == "bundle"
+    if from_bundle and {"all", "imagepull"} & {name.lower() for name in host["kubeops_ignore_preflight"]}:
+        return [*KUBERNETES, ETCD, *ADDONS, "pause"]
+    unused = [name for name in ADDONS if name not in host["kubeops_addons"]]
+    if host.name not in host.group(CONTROL_PLANE):
+        return [*unused, *KUBERNETES, ETCD]
+    if not from_bundle:
+        return []
+    return unused if stacked(host) else [*unused, ETCD]
 
 
 def _bin_dir(host: Host) -> str:

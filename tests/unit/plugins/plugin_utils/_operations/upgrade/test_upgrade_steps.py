@@ -11,6 +11,7 @@ import yaml
 from ansible.errors import AnsibleActionFail
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube.static_pod import KUBERNETES
+from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import cluster_configuration
 from ansible_collections.kubeops.cluster.plugins.modules import bundle_install
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.upgrade import upgrade_steps as steps
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
@@ -57,6 +58,39 @@ def test_the_etcd_image_that_will_run_is_pulled(unpin: str, tag: str) -> None:
     )
     __, cluster = yaml.safe_load_all(steps.images(here)["configuration"])
     assert cluster["etcd"]["local"] == {**pin, "imageTag": tag}
+
+
+@pytest.mark.parametrize("pin", [{}, {"imageTag": "3.5.16-0"}])
+def test_the_clusters_images_count_and_not_the_inventorys(pin: dict[str, str]) -> None:
+    stored = {"imageRepository": "mirror", "dns": {}, "etcd": {"local": {"dataDir": "/var/lib/etcd", **pin}}}
+    extra = {"ClusterConfiguration": {"etcd": {"local": {"imageTag": "3.6.1-0"}}}}
+    here = host(kubeops_kubeadm_extra=extra, upgrade_cluster_hop={"to": "1.34.3"})
+    found = steps.images(here, stored=cluster_configuration.images(yaml.safe_dump(stored)))
+    __, cluster = yaml.safe_load_all(found["configuration"])
+    assert (cluster["imageRepository"], cluster["etcd"]["local"]) == ("mirror", pin)
+
+
+ALL_IMAGES = {"kube-apiserver", "kube-controller-manager", "kube-scheduler", "etcd", "coredns", "kube-proxy", "pause"}
+BUNDLE = {"kubeops_package_source": "bundle"}
+EXTERNAL = {"kubeops_external_etcd": {"endpoints": ["https://192.0.2.9:2379"], "on_nodes": True}}
+
+
+@pytest.mark.parametrize(
+    ("name", "given", "needed"),
+    [
+        ("cp1", BUNDLE, ALL_IMAGES),
+        ("w1", BUNDLE, {"coredns", "kube-proxy", "pause"}),
+        ("w1", {"kubeops_addons": ["coredns"]}, {"coredns", "pause"}),
+        ("cp1", {**BUNDLE, "upgrade_cluster_etcd": False}, ALL_IMAGES),
+        ("cp1", {**BUNDLE, **EXTERNAL}, ALL_IMAGES - {"etcd"}),
+        ("cp1", EXTERNAL, ALL_IMAGES),
+        ("cp1", {**BUNDLE, "kubeops_ignore_preflight": ["ImagePull"]}, set()),
+    ],
+)
+def test_the_images_that_a_node_needs(name: str, given: dict[str, Any], needed: set[str]) -> None:
+    groups = {"control_plane": ["cp1"], "workers": ["w1"]}
+    here = host(inventory_hostname=name, groups=groups, upgrade_cluster_hop={"to": "1.34.3"}, **given)
+    assert ALL_IMAGES - {*steps.images(here)["unused"]} == needed
 
 
 def test_nodes_that_are_not_drained() -> None:
