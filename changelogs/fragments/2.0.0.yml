@@ -154,9 +154,12 @@ bugfixes:
   - Adoption - ``create_cluster`` installed a second flannel or Calico beside one in another namespace. It now also
     refuses field conflicts before any change, and names the settings that flannel would lose.
   - Add-ons - a run could overwrite or delete objects that Argo CD had taken over, and ``adopt_cluster`` claimed such a
-    Cilium. Runs now refuse, and Cilium stays unmanaged.
+    Cilium. Runs now refuse, also ``migrate_cluster``, and Cilium stays unmanaged. ``repair_cluster`` names such objects
+    and repairs the rest.
   - Add-ons - on a busy API server, a manifest with a CustomResourceDefinition could fail with ``accessor error``.
   - Adoption - all hosts got the user, port and key of one. Each now keeps its own.
+  - Upgrades - with a bundle, an image that a node neither had nor could pull failed the run inside kubeadm. The run now
+    stops after the downloads, and keeps an etcd pin that it was asked to remove.
   - Upgrades - anonymous access to ``cluster-info`` came back in clusters that had removed it.
   - Upgrades - a dry run reported every node as an error, because it still had the old version.
   - Adoption - preflight refused the etcd image that ``take_over_cluster`` had asked for.

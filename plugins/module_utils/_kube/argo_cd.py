@@ -15,6 +15,11 @@ from . import api_object
 # AnnotationKeyAppInstance and ArgoCDSSAManager in Argo CD's common/common.go. Client-side syncs use that manager too.
 TRACKING, MANAGER = "argocd.argoproj.io/tracking-id", "argocd-controller"
 SHOWN = 10
+# Instead of a repair, which Argo CD's self-healing or its next sync would undo.
+REPAIR_IN_GIT = (
+    "Argo CD manages it, and would undo a repair. Correct it in Git, and sync its Application. If Argo CD cannot sync "
+    "during this outage, also apply the corrected manifest with kubectl. See docs/argo_cd.md"
+)
 
 
 def manages(live: Mapping[str, Any] | None) -> bool:

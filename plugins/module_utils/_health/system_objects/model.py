@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
+from ..._kube import argo_cd
 from ..._kube.api import object_path
 from ..._kubeadm import logs
 from ..._kubeadm.addons import APPS, NAMESPACE, RBAC
@@ -83,6 +84,7 @@ class Fault:
             "symptom": logs.entry(0, self.symptom)["text"],
             "changed": f"by {manager} at {time}" if time else "",
             "restarts": self.repaired is None,
+            "argo_cd": argo_cd.manages(self.live),
         }
 
 

@@ -14,6 +14,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime
 from typing import Any, TypedDict
 
+from .. import argo_cd
 from .objects import Key, Object, comparable, key
 
 # The API server counts a DaemonSet's templates in this annotation.
@@ -27,6 +28,7 @@ class Difference(TypedDict):
 
     managers: the other field managers that have set these fields. pending: the fields are as they were last applied,
     so it is the manifest that has changed. age: seconds since their managers last changed the object; None if unknown.
+    argo_cd: it manages the object.
     """
 
     object: str
@@ -35,6 +37,7 @@ class Difference(TypedDict):
     managers: list[str]
     pending: bool
     age: int | None
+    argo_cd: bool
 
 
 def find(
@@ -43,7 +46,9 @@ def find(
     """predicted: the result of a server-side dry run with this field manager."""
     for name in map(key, items):
         if name not in live:
-            yield Difference(object=str(name), missing=True, fields=[], managers=[], pending=False, age=None)
+            yield Difference(
+                object=str(name), missing=True, fields=[], managers=[], pending=False, age=None, argo_cd=False
+            )
         elif fields := list(_fields(comparable(live[name]), comparable(predicted[name]), ())):
             entries = live[name]["metadata"].get("managedFields") or ()
             owners = [entry for entry in entries if any(_owns(entry.get("fieldsV1") or {}, field) for field in fields)]
@@ -58,6 +63,7 @@ def find(
                 managers=others,
                 pending=bool(owners) and not others,
                 age=max(0, int((now - max(times)).total_seconds())) if times else None,
+                argo_cd=argo_cd.manages(live[name]),
             )
 
 

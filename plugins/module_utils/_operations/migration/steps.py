@@ -46,9 +46,13 @@ class NodeState(TypedDict):
 
 
 class ClusterState(TypedDict):
-    """nodes: the kubelet version of each Node. record: that of the control plane node that was asked."""
+    """nodes: the kubelet version of each Node. record: that of the control plane node that was asked.
+
+    argo_cd: see argo_cd_objects.observe.
+    """
 
     nodes: dict[str, str]
+    argo_cd: dict[str, list[str]]
     record: Record | None
     kinds: dict[str, Mapping[str, Any]]
 
@@ -120,7 +124,7 @@ def node_state(runner: Runner, settings: Settings) -> NodeState:
 
 def cluster_state(runner: Runner, api: ApiClient, settings: Settings) -> ClusterState:
     """Observe the cluster."""
-    from . import kube_proxy, network_cluster, runtime_probe, services
+    from . import argo_cd_objects, kube_proxy, network_cluster, runtime_probe, services
 
     observers: dict[str, Callable[[Runner, ApiClient, Settings], Mapping[str, Any]]] = {
         "network": network_cluster.observe,
@@ -128,6 +132,7 @@ def cluster_state(runner: Runner, api: ApiClient, settings: Settings) -> Cluster
         "cgroup_driver": runtime_probe.observe_cluster,
         "services": services.observe,
     }
+    kinds = {kind: observe(runner, api, settings.get(kind, {})) for kind, observe in observers.items()}
     nodes = api.each(object_path("nodes", ""), ("metadata.name", "status.nodeInfo.kubeletVersion"))
     return {
         "nodes": {
@@ -135,5 +140,6 @@ def cluster_state(runner: Runner, api: ApiClient, settings: Settings) -> Cluster
             for item in nodes
         },
         "record": record.read(),
-        "kinds": {kind: observe(runner, api, settings.get(kind, {})) for kind, observe in observers.items()},
+        "kinds": kinds,
+        "argo_cd": argo_cd_objects.observe(api, kinds["network"]["flannel"]),
     }

@@ -13,7 +13,7 @@ from ..._core.plan import Plan, Refused, Step, refuse
 from ..._core.runner import Runner
 from ..._health.system_objects import addon_probe, default_roles, model, probe
 from ..._health.system_objects.model import Fault
-from ..._kube import api_object, static_pod, workload
+from ..._kube import api_object, argo_cd, static_pod, workload
 from ..._kube.api import API_SERVER_MANIFEST, AS_KUBEADM, MERGE_PATCH, ApiClient, object_path
 from ..._kubeadm import component, config
 from ..._kubeadm.addons import NAMESPACE
@@ -37,9 +37,12 @@ WARNINGS = {
 
 
 def plan(runner: Runner, documents: Sequence[config.Document]) -> Plan:
-    """One step for each fault that diagnosis finds. documents: the inventory's, for settings that are lost."""
+    """One step for each fault that diagnosis finds, except in Argo CD's objects.
+
+    documents: the inventory's, for settings that are lost.
+    """
     with privileged() as api:
-        faults = probe.faults(runner, api, documents)
+        faults = [fault for fault in probe.faults(runner, api, documents) if not argo_cd.manages(fault.live)]
         refusals = _refusals(api, faults, documents)
     steps = [
         Step(RESTORE, str(fault.key), "it {difference}, so {symptom}".format(**fault.as_dict()), {"fault": fault})

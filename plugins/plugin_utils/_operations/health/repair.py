@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, TypedDict
 from ....module_utils._core import clock
 from ....module_utils._core.errors import Refusal
 from ....module_utils._health.system_objects.model import ADMIN
+from ....module_utils._kube import argo_cd
 from ....module_utils._operations.repair import model
 from ....module_utils._operations.repair.model import APPLY, GENERATE, ISSUE, STEPS_OF
 from ..._inventory.live_settings import canonical
@@ -219,6 +220,9 @@ def plan(host: Host, *, collected: PerHost, probed: PerHost, compared: PerHost) 
     left = [f"{name}, {flaw.path}: {flaw.obstacle}" for name, own in found.items() for flaw in own if flaw.obstacle]
     objects = () if asked else _objects(seen)
     network = [] if asked else network_objects.blamed(seen, differences.explain(seen, symptoms))
+    left += [f"{flaw['object']}: {argo_cd.REPAIR_IN_GIT}" for flaw in (*objects, *network) if flaw["argo_cd"]]
+    objects = [flaw for flaw in objects if not flaw["argo_cd"]]
+    network = [flaw for flaw in network if not flaw["argo_cd"]]
     if left and not (due or objects or network):
         raise Refusal("the damage cannot be repaired", "; ".join(left), "do what it says there", rule="repair.source")
     changes = [(name, flaw.change, f"it {flaw.problem}") for name, own in due.items() for flaw in own]

@@ -47,6 +47,7 @@ def plan(scene: Scene) -> Part:
         settings={"driver": wanted},
         nodes={name: [work(change, reason, _seconds(scene, name))] for name, reason in due.items()},
         after=[last] if stored != wanted else [],
+        changes=["kubelet-config"] if stored != wanted else [],
         findings=merge(finding for name in due for finding in _findings(scene, name, wanted)),
     )
 

@@ -68,6 +68,7 @@ def plan(scene: Scene) -> Part:
         stops_static_pods=False,
         before=[first] if forward else [],
         after=[work(last, "every node has been changed", 30 * len(network["nodes"]))],
+        changes=("network", NAME, "kubeadm-config"),
         findings=[] if entry else [*_obstacles(scene.host, state), _no_way_back(WARNING, "try it on a test cluster")],
     )
 

@@ -79,6 +79,7 @@ class Part:
     needs_all: why it cannot begin while a worker is down; empty if it can.
     per_host: nothing that the nodes share changes, so it can also end without a worker that has missed its beginning.
     before, after: the work before the first node, and after the last.
+    changes: the API objects that it changes or deletes, as argo_cd_objects.py groups them. An IP pool goes by its CIDR.
     """
 
     entry: Mapping[str, Any] = field(default_factory=dict)
@@ -92,4 +93,5 @@ class Part:
     stops_static_pods: bool = True
     before: Sequence[Work] = ()
     after: Sequence[Work] = ()
+    changes: Collection[str] = ()
     findings: Sequence[Finding] = ()

@@ -92,8 +92,15 @@ def plan(scene: Scene) -> Part:
         stops_static_pods=False,
         before=list(_before(move)),
         after=list(_after(move)),
+        changes=_changes(move),
         findings=[*findings, *(network_rules.policies(state, move) if nodes and not move.has_cilium else ())],
     )
+
+
+def _changes(move: Move) -> list[str]:
+    if move.replaces_plugin:
+        return ["network", *(["policies"] if move.plugin in (CALICO, CILIUM) else ())]
+    return ["network", "kube-proxy", "kubeadm-config", *move.entry["retired_pools"], *move.entry["added_pools"]]
 
 
 def _switches(move: Move) -> dict[str, bool]:

@@ -10,6 +10,7 @@ from typing import Any, TypedDict
 
 from ....module_utils._core import clock
 from ....module_utils._core.finding import ERROR, Finding, FindingData, some
+from ....module_utils._kube import argo_cd
 from ....module_utils._operations.migration import record
 from ....module_utils._operations.migration.record import BEGIN, FINISH, NODES, Record
 from ..._inventory.cluster_nodes import node_names
@@ -88,6 +89,7 @@ def combined(scene: Scene, planned: Mapping[str, Part]) -> Plan:
     findings = [finding for part in planned.values() for finding in part.findings]
     findings += _left_out(scene, parts, absent, down) if begins else ()
     findings += _conflicts(scene, parts)
+    findings += _of_argo_cd(scene, parts)
     if all(part.per_host for part in parts.values()) and parts:
         absent = [name for name in absent if name not in late]
     due = {
@@ -152,6 +154,15 @@ def _without_drain(host: Host) -> Iterator[Finding]:
     if "upgrade_cluster_drain" in host.variables and not host.yes("upgrade_cluster_drain"):
         message = "a migration stops every pod of a node, so it has to evict them first"
         yield Finding("migration.drain", ERROR, message, "remove it", variable="upgrade_cluster_drain", value="false")
+
+
+def _of_argo_cd(scene: Scene, parts: Mapping[str, Part]) -> Iterator[Finding]:
+    """Argo CD would undo a step while nodes depend on it."""
+    areas = (area for part in parts.values() for area in part.changes)
+    if names := sorted({name for area in areas for name in scene.cluster["argo_cd"].get(area, ())}):
+        message = f"Argo CD manages objects that this migration would change or delete: {some(names, argo_cd.SHOWN)}"
+        fix = "take them back from Argo CD as docs/argo_cd.md describes, and run migrate_cluster again"
+        yield Finding("migration.argo_cd", ERROR, message, fix, ("cluster",))
 
 
 def _left_out(scene: Scene, parts: Mapping[str, Part], absent: list[str], down: list[str]) -> Iterator[Finding]:

@@ -18,7 +18,7 @@ from ....module_utils._kube.apply.differences import Difference
 from .differences import RECENT_SECONDS
 from .effects import NETWORK_OBJECTS, Index
 from .model import CERTAIN, CLUSTER, LIKELY, POSSIBLE, Cause, Evidence
-from .remedy import REPAIR, Fix, check
+from .remedy import IN_ARGO_CD, REPAIR, Fix, check
 from .rules_pods import AGENTS
 
 NO_AGENT = "pods.no_agent"
@@ -85,28 +85,32 @@ def _evidence(difference: Difference) -> str:
 
 
 def explain(seen: Evidence, findings: Sequence[Cause]) -> list[Cause]:
-    """The findings, after the cause that the objects show."""
+    """The findings, after the causes that the objects show. Argo CD's objects have another fix."""
     found = blamed(seen, findings)
     if not found:
         return [*findings, *_not_compared(seen, findings)]
+    groups = ([difference for difference in found if difference["argo_cd"] == theirs] for theirs in (False, True))
+    return [*map(_cause, filter(None, groups)), *_marked(seen, findings)]
+
+
+def _cause(found: Sequence[Difference]) -> Cause:
     missing = all(difference["missing"] for difference in found)
     what = f"the pod network's {found[0]['object']} {problem(found[0])}"
     what += f", and {len(found) - 1} more" if len(found) > 1 else ""
     text = "repair_cluster applies these objects from the inventory, and restarts the pod network's agents"
     risk = "someone may have changed them on purpose. The inventory's pending changes to them are applied too"
     fix = Fix(text if missing else f"{text}. What is replaced is kept in {paths.BACKUPS}/objects", REPAIR)
-    cause = Cause(
+    return Cause(
         "objects.missing" if missing else "objects.changed",
         (CLUSTER,),
         what,
         tuple(map(_evidence, found)),
-        fix if missing else replace(fix, risk=risk),
+        IN_ARGO_CD if found[0]["argo_cd"] else fix if missing else replace(fix, risk=risk),
         CERTAIN
         if any(difference["missing"] and difference["object"].startswith("DaemonSet") for difference in found)
         else LIKELY,
         NETWORK_OBJECTS,
     )
-    return [cause, *_marked(seen, findings)]
 
 
 def _not_compared(seen: Evidence, findings: Sequence[Cause]) -> Iterator[Cause]:

@@ -12,6 +12,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
+from ....module_utils._kube import argo_cd
 from ..commands import Commands
 
 PLAYBOOK, MODULE, SHELL, KUBECTL = "playbook", "module", "shell", "kubectl"
@@ -156,3 +157,4 @@ RESUME = playbook("create_cluster", kubeops_on_partial="resume")
 CERTIFICATES = check("check_certificates")
 FIREWALL = inspect("ip -brief address; ip rule; ip route; iptables-save -t filter | grep -v KUBE-")
 SYSTEM_PODS = query("get pods -n kube-system -o wide", "get events -A --field-selector type=Warning")
+IN_ARGO_CD = Fix(f"{argo_cd.REPAIR_IN_GIT}. Then diagnose again", check("diagnose_cluster"))

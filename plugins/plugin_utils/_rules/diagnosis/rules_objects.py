@@ -11,7 +11,7 @@ from ....module_utils._core import paths
 from ....module_utils._health.system_objects.model import MISSING
 from ....module_utils._kubeadm.config import ADDONS
 from .model import CLUSTER, Cause, Evidence, Row
-from .remedy import CREATE_CLUSTER, REPAIR, Fix
+from .remedy import CREATE_CLUSTER, IN_ARGO_CD, REPAIR, Fix
 from .rules_pods import PROXY, proxy_replacement
 
 HARM = {"coredns": "cluster DNS", PROXY: "Services"}
@@ -40,7 +40,9 @@ def _broken(fault: Row) -> Cause:
     text = f"repair_cluster corrects that, and keeps the present object in {paths.BACKUPS}/objects"
     fix = Fix("repair_cluster creates it again" if missing else text, REPAIR, risk=_risk(fault))
     kind = f"{'addons' if addon else 'objects'}.{fault['area']}"
-    return Cause(rule, (CLUSTER,), f"{state}, so {fault['symptom']}", lines, fix, kind=kind)
+    return Cause(
+        rule, (CLUSTER,), f"{state}, so {fault['symptom']}", lines, IN_ARGO_CD if fault["argo_cd"] else fix, kind=kind
+    )
 
 
 def _risk(fault: Row) -> str:

@@ -10,6 +10,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors impor
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube import argo_cd
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube.apply.kubectl import Kubectl
 from ansible_collections.kubeops.cluster.plugins.module_utils._modules import kube_apply
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.migration import argo_cd_objects, flannel
 
 WEB = {"name": "web", "namespace": "shop"}
 
@@ -66,3 +67,26 @@ def test_an_equal_object_passes_but_is_not_removed() -> None:
     assert not kube_apply.ensure(kubectl(SERVICE), [SERVICE], False).changed
     with pytest.raises(Refusal, match=REFUSED):
         kube_apply.remove(kubectl(SERVICE), [SERVICE], False)
+
+
+@pytest.mark.parametrize(
+    ("path", "kind", "area"),
+    [
+        ("/apis/apps/v1/namespaces/shop/daemonsets/calico-node", "DaemonSet", "network"),
+        ("/api/v1/namespaces/shop/configmaps/flannel", "ConfigMap", "network"),
+        ("/apis/rbac.authorization.k8s.io/v1/clusterroles/flannel", "ClusterRole", "network"),
+        ("/api/v1/namespaces/kube-system/configmaps/kube-proxy", "ConfigMap", "kube-proxy"),
+        ("/api/v1/namespaces/kube-system/configmaps/kubelet-config", "ConfigMap", "kubelet-config"),
+        ("/apis/apps/v1/namespaces/shop/daemonsets/web", "DaemonSet", ""),
+    ],
+)
+def test_what_a_migration_observes(path: str, kind: str, area: str) -> None:
+    daemon_sets = [{"metadata": {**WEB, "name": name}} for name in ("calico-node", "web")]
+    api = SimpleNamespace(
+        items=lambda asked: daemon_sets if asked.endswith("daemonsets") else [],
+        get=lambda asked: {**THEIRS, "kind": kind} if asked == path else SERVICE,
+    )
+    own = [flannel.reference("v1", "ConfigMap", "flannel", "shop")]
+    own.append(flannel.reference(flannel.RBAC, "ClusterRole", "flannel"))
+    found = {name: names for name, names in argo_cd_objects.observe(cast("Any", api), own).items() if names}
+    assert found == ({area: [f"{kind} shop/web"]} if area else {})

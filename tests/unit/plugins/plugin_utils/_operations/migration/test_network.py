@@ -24,7 +24,7 @@ POOL = {"cidr": SUBNET, "nodeSelector": "all()", "blockSize": 26}
 MASK = {"kubeops_controller_manager_extra_args": {"node-cidr-mask-size": 25}}
 
 
-def planned(running="flannel", *, stored=None, cluster=None, nodes=None, hosts=HOSTS, proxy=None, **inventory):
+def planned(running="flannel", *, stored=None, cluster=None, nodes=None, hosts=HOSTS, proxy=None, argo=(), **inventory):
     """nodes: by host, what differs in its observation, or in that of its Node. proxy: the same of kube-proxy."""
     own = {name: (nodes or {}).get(name, {}) for name in HOSTS}
     given = {"kubeops_cni": running, "kubeops_pod_subnet": SUBNET, **inventory}
@@ -47,7 +47,8 @@ def planned(running="flannel", *, stored=None, cluster=None, nodes=None, hosts=H
     }
     proxy = {"runs": True, "mode": "", "settings": [], "sctp": [], "balanced": [], **(proxy or {})}
     versions = {name: own[name].get("version", "v1.34.3") for name in HOSTS}
-    scene = Scene(host, states, {"nodes": versions, "kinds": {"network": state, "kube_proxy": proxy}}, stored)
+    kinds, theirs = {"network": state, "kube_proxy": proxy}, {area: [f"object of {area}"] for area in argo}
+    scene = Scene(host, states, {"nodes": versions, "kinds": kinds, "argo_cd": theirs}, stored)
     return plan.combined(scene, {kind: plan.KINDS[kind](scene) for kind in ("network", "kube_proxy")})
 
 
@@ -339,3 +340,22 @@ def test_what_only_a_deleted_pool_has(fields, expected):
     pools = [{**POOL, "cidr": "10.244.0.0/17"}, {**POOL, "cidr": "10.244.128.0/17", **fields}]
     found = planned("calico", cluster={"pools": pools}, **OTHER)["findings"]
     assert [(one["rule"], one["level"]) for one in found if "settings" in one["rule"]] == expected
+
+
+RENUMBERED = {"kubeops_pod_subnet": "10.200.0.0/16"}
+
+
+@pytest.mark.parametrize(
+    ("running", "inventory", "refused"),
+    [
+        ("flannel", {}, set()),
+        ("flannel", RENUMBERED, {"network", "kube-proxy", "kubeadm-config"}),
+        ("calico", RENUMBERED, {"network", "kube-proxy", "kubeadm-config", SUBNET}),
+        ("flannel", {"kubeops_cni": "calico"}, {"network", "policies"}),
+        ("cilium", {"kubeops_addons": ["coredns"]}, {"network", "kube-proxy", "kubeadm-config"}),
+    ],
+)
+def test_objects_of_argo_cd_refuse_only_a_migration_that_changes_them(running, inventory, refused):
+    areas = ("network", "policies", "kube-proxy", "kubeadm-config", "kubelet-config", SUBNET, "172.30.0.0/16")
+    found = {area for area in areas if "migration.argo_cd" in errors(planned(running, argo=[area], **inventory))}
+    assert found == refused

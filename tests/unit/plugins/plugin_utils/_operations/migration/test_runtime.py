@@ -32,7 +32,8 @@ def planned(given, *, own=None, seen=None, stored=None, driver="cgroupfs", hosts
     for name in hosts:
         state = {**SEEN, "name": RUNNING[name], "containerd_runs": name != "w1", **(seen or {}).get(name, {})}
         states[name] = {"name": name, "pending": state.get("pending", []), "kinds": {"runtime": state}}
-    scene = Scene(host, states, {"nodes": list(RUNNING), "kinds": {"cgroup_driver": {"driver": driver}}}, stored)
+    cluster = {"nodes": list(RUNNING), "kinds": {"cgroup_driver": {"driver": driver}}, "argo_cd": role.get("argo", {})}
+    scene = Scene(host, states, cluster, stored)
     return plan.combined(scene, {"runtime": runtime.plan(scene), "cgroup_driver": cgroup_driver.plan(scene)})
 
 
@@ -196,3 +197,11 @@ def test_the_plan_names_what_depends_on_the_old_runtime(tmp_path):
 def test_a_new_driver_also_restarts_docker():
     (found,) = planned(SYSTEMD, seen={"cp1": {"beside": ["jenkins"], "live_restore": True}})["findings"]
     assert found["message"].endswith("live-restore keeps these containers running: jenkins")
+
+
+@pytest.mark.parametrize(
+    ("given", "driver", "refused"), [(SYSTEMD, "cgroupfs", True), (SYSTEMD, "systemd", False), (CONTAINERD, "", False)]
+)
+def test_a_kubelet_config_of_argo_cd(given, driver, refused):
+    found = planned(given, driver=driver, argo={"kubelet-config": ["ConfigMap kube-system/kubelet-config"]})
+    assert (("argo_cd", "cluster") in findings(found, "error")) == refused

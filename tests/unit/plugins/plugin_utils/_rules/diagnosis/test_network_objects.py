@@ -18,7 +18,7 @@ NOW = datetime(2026, 1, 1, 0, 1, tzinfo=timezone.utc)
 WEEK = 7 * 24 * 3600
 EDITED = {
     "object": "ConfigMap kube-flannel/kube-flannel-cfg", "missing": False, "fields": ["data.net-conf.json"],
-    "managers": ["kubectl-edit"], "pending": False, "age": 60,
+    "managers": ["kubectl-edit"], "pending": False, "age": 60, "argo_cd": False,
 }  # fmt: skip
 CRASHING = {"app": "flannel", "node": "w1", "name": "kube-flannel-ds-x", "ready": False, "reason": "CrashLoopBackOff"}
 
@@ -76,6 +76,16 @@ def test_a_policy_controller_that_is_down_comes_first(others):
     controller = {**CRASHING, "app": "kubeops-network-policies", "name": "kubeops-network-policies-x"}
     first = rank.ranked(evidence([*others, controller]))[0]
     assert first.rule == "pods.agent" and "kubeops-network-policies" in first.what
+
+
+def test_an_object_of_argo_cd_is_a_cause_of_its_own_without_repair_cluster():
+    live, wanted = daemon_set(["b"], "1", managedFields=[entry("argocd-controller", "args")]), daemon_set(["a"], "1")
+    theirs = differences.find([wanted], {key(live): live}, {key(wanted): wanted}, "kubeops", NOW)
+    seen = evidence([CRASHING], differences=[*theirs, EDITED])
+    causes = [rank.as_dict(cause, seen.access) for cause in rank.ranked(seen) if cause.rule == "objects.changed"]
+    fixes = {"net/agent" in cause["what"]: f"{cause['fix']} {cause['commands']}" for cause in causes}
+    assert "Correct it in Git" in fixes[True] and "repair_cluster" not in fixes[True]
+    assert "repair_cluster" in fixes[False]
 
 
 def test_a_difference_in_a_healthy_network_is_drift():
