@@ -31,7 +31,7 @@
       kubeops.cluster.node_facts:
 
     - name: Refuse a cluster that cannot be taken over
-      kubeops.cluster.role_plan: {function: "adopt/take_over.py:refuse_request"}
+      kubeops.cluster.role_plan: {function: "adopt/take_over_refusals.py:refuse_request"}
       run_once: true
 
     - name: Read Kubespray's settings
@@ -47,7 +47,7 @@
 
     - name: Result - turn the settings into variables
       kubeops.cluster.role_plan:
-        function: adopt/take_over.py:decide
+        function: adopt/take_over_inventory.py:decide
         per_host: {read: __take_over_found}
       register: __take_over
       run_once: true
@@ -77,7 +77,7 @@
   tasks:
     - name: Plan the change of the inventory
       kubeops.cluster.node_step:
-        function: adopt/take_over.py:inventory
+        function: adopt/take_over_inventory.py:inventory
         inputs: {decided: "{{ __take_over }}"}
       register: __take_over_inventory
       when: inventory_hostname == ansible_play_hosts | first
@@ -284,7 +284,7 @@
 
     - name: Write the new variables to the inventory
       kubeops.cluster.node_step:
-        function: adopt/take_over.py:inventory
+        function: adopt/take_over_inventory.py:inventory
         inputs: {decided: "{{ __take_over }}"}
       run_once: true
 

@@ -25,14 +25,14 @@ from ..._inventory.etcd_members import etcd_members
 from ..._inventory.schema import CONTROL_PLANE, WORKERS
 from ..._run.host import Host, unique
 from ..etcd import etcd
-from . import carried, inventory_update
+from . import carried_etcd, inventory_update
 
 Values = Mapping[str, Any]
 ByHost = Mapping[str, Values]
 
 GROUP, SETTINGS = "etcd", "etcd_settings"
 # The role sets these, or they are etcd's defaults. kubeadm's defaults are not the role's.
-DEFAULTS = {name: value for name, value in carried.ETCD_DEFAULTS.items() if not name.startswith("experimental-")}
+DEFAULTS = {name: value for name, value in carried_etcd.ETCD_DEFAULTS.items() if not name.startswith("experimental-")}
 
 
 @dataclass(frozen=True)
@@ -76,7 +76,7 @@ def layout(host: Host, found: ByHost) -> Layout:
             raise Refusal("etcd cannot be taken over", seen, fix, rule="take_over.etcd")
     wanted = {name: _variables(host, name, service) for name, service in theirs.items()}
     shared: dict[str, Any] = {"kubeops_external_etcd": {}} if host.get("kubeops_external_etcd") else {}
-    for variable in carried.ETCD_VARIABLES:
+    for variable in carried_etcd.ETCD_VARIABLES:
         values = [own.get(variable) for own in wanted.values()]
         given = [host.hostvars[name].get(variable) for name in found]
         if values and values[0] and all(same == [same[0]] * len(same) for same in (values, given)):
@@ -129,7 +129,7 @@ def _variables(host: Host, name: str, service: Values) -> dict[str, Any]:
 
 def _metrics_port(flags: Mapping[str, str]) -> int | None:
     """Checks and rescues read the member's metrics there. None for the role's default."""
-    port = urlsplit(flags.get(carried.METRICS, "").rpartition(",")[2]).port
+    port = urlsplit(flags.get(carried_etcd.METRICS, "").rpartition(",")[2]).port
     return None if port == access.METRICS_PORT else port
 
 
@@ -139,7 +139,7 @@ def settings(flags: Mapping[str, str]) -> dict[str, str]:
     kept = {
         name: value
         for name, value in flags.items()
-        if name not in ("data-dir", *carried.ETCD_OF_NODE) or (name == "listen-client-urls" and value != listens)
+        if name not in ("data-dir", *carried_etcd.ETCD_OF_NODE) or (name == "listen-client-urls" and value != listens)
     }
     return {
         f"ETCD_{name.upper().replace('-', '_')}": value
@@ -153,7 +153,7 @@ def _notes(group: Sequence[str], theirs: ByHost) -> Iterator[str]:
         yield f"etcd stays a service on {some(group)}. These hosts become the group etcd."
     addresses = {_address(member["peer_urls"][0]) for own in theirs.values() for member in own["members"]}
     lost = sorted(
-        {name for own in theirs.values() for name in own["names"]} - {*group, *addresses, *carried.LOCAL_NAMES}
+        {name for own in theirs.values() for name in own["names"]} - {*group, *addresses, *carried_etcd.LOCAL_NAMES}
     )
     if lost:
         yield f"etcd's new certificates are for each member's own name and address, and no longer for {some(lost)}."

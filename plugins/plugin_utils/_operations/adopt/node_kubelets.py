@@ -18,7 +18,7 @@ from ..._inventory.adoption import Adopted, Setting, Values, holds_secret
 from ..._inventory.schema import NODE_KUBELET
 from ..._inventory.stored_fields import FOUND_RESOLVER
 from ..._rules.inventory.rules_pools import SET_BY
-from .carried import KUBELET_DEFAULTS, RESOLVERS
+from .carried_kubelet import KUBELET_DEFAULTS, RESOLVERS
 
 # Flags or the kubelet itself usually set these for each node.
 NOT_COPIED = (

@@ -9,7 +9,14 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.adopt import carried, take_over
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.adopt import (
+    carried,
+    carried_etcd,
+    carried_kubelet,
+    carried_model,
+    carried_runtime,
+    take_over_refusals,
+)
 
 from tests import kubespray_cluster as theirs
 
@@ -17,12 +24,12 @@ Change = Callable[[dict[str, Any]], Any]
 PORTS = {"plugins": {theirs.RUNTIME: {"enable_unprivileged_ports": False}}}
 
 
-def seen(change: Change = dict, hosts: Any = tuple(theirs.ADDRESSES), **given: Any) -> carried.Seen:
+def seen(change: Change = dict, hosts: Any = tuple(theirs.ADDRESSES), **given: Any) -> carried_model.Seen:
     found = {host: theirs.found(host) for host in theirs.ADDRESSES}
     for host in hosts:
         change(found[host])
     own = [*theirs.CONTROL_PLANES, *theirs.ADDRESSES.values()]
-    return carried.Seen(found, found["cp0"]["cluster"], {**theirs.VARIABLES, **given}, own_names=own)
+    return carried_model.Seen(found, found["cp0"]["cluster"], {**theirs.VARIABLES, **given}, own_names=own)
 
 
 def kubelet(**fields: Any) -> Change:
@@ -50,7 +57,7 @@ def test_the_default_cluster() -> None:
             "kubeReserved": theirs.RESERVED,
             "protectKernelDefaults": True,
         },
-        "node_prep_sysctls_extra": carried.KERNEL_DEFAULTS,
+        "node_prep_sysctls_extra": carried_kubelet.KERNEL_DEFAULTS,
         "kubeops_external_etcd": {},
         "kubeops_etcd_extra_args": {"election-timeout": "5000"},
         "kubeops_kubeadm_extra": {
@@ -79,9 +86,9 @@ def test_a_repeated_run_changes_no_variable(done: tuple[str, ...], hosts: tuple[
             "container_runtime_sandbox_image",
             "a.example/pause:3",
         ),
-        (mirror(skip_verify=True), carried.MIRRORS, {"quay.io": [{"url": theirs.MIRROR, "skip_verify": True}]}),
-        (mirror("https://b.example"), carried.MIRRORS, {"quay.io": [theirs.MIRROR, "https://b.example"]}),
-        (mirror(theirs.MIRROR), carried.MIRRORS, {"quay.io": [theirs.MIRROR]}),
+        (mirror(skip_verify=True), carried_model.MIRRORS, {"quay.io": [{"url": theirs.MIRROR, "skip_verify": True}]}),
+        (mirror("https://b.example"), carried_model.MIRRORS, {"quay.io": [theirs.MIRROR, "https://b.example"]}),
+        (mirror(theirs.MIRROR), carried_model.MIRRORS, {"quay.io": [theirs.MIRROR]}),
     ],
 )
 def test_a_setting_gets_its_own_variable(change: Change, variable: str, value: Any) -> None:
@@ -113,9 +120,9 @@ def test_another_data_directory_is_kept() -> None:
         (kubelet(maxPods=200), "maxPods (w3)", {"kubeops_kubelet_config": {"maxPods": 200}}),
         (runtime(logins=["registry-1.docker.io"]), "credentials", {"kubeops_registry_auth": {"docker.io": {}}}),
         (runtime(proxy=True), "HTTP proxy", {"kubeops_https_proxy": "http://proxy:3128"}),
-        (mirror(header=True), "it has header", {carried.MIRRORS: {"quay.io": ["https://c.example"]}}),
-        (mirror(capabilities=["pull"]), "capabilities", {carried.MIRRORS: {"quay.io": ["https://c.example"]}}),
-        (mirror(override_path=True), "override_path", {carried.MIRRORS: {"quay.io": ["https://c.example"]}}),
+        (mirror(header=True), "it has header", {carried_model.MIRRORS: {"quay.io": ["https://c.example"]}}),
+        (mirror(capabilities=["pull"]), "capabilities", {carried_model.MIRRORS: {"quay.io": ["https://c.example"]}}),
+        (mirror(override_path=True), "override_path", {carried_model.MIRRORS: {"quay.io": ["https://c.example"]}}),
     ],
 )
 def test_what_would_be_lost_is_refused_until_the_inventory_decides(change: Change, said: str, answer: Any) -> None:
@@ -131,7 +138,7 @@ def test_a_hosts_own_overrides_must_be_complete() -> None:
     with pytest.raises(Refusal, match="enable_unprivileged_ports"):
         carried.variables(replace(found, own_overrides={"w3": own}))
     own["plugins"][theirs.RUNTIME]["enable_unprivileged_ports"] = False
-    assert carried.variables(replace(found, own_overrides={"w3": own}))[carried.OVERRIDES] == PORTS
+    assert carried.variables(replace(found, own_overrides={"w3": own}))[carried_model.OVERRIDES] == PORTS
 
 
 def test_a_coredns_that_stays_keeps_its_pin_and_is_named() -> None:
@@ -153,7 +160,7 @@ def test_a_coredns_that_stays_keeps_its_pin_and_is_named() -> None:
     ],
 )
 def test_etcd_keeps_its_minor_version_and_is_never_downgraded(running: str, default: str, tag: str) -> None:
-    assert carried.etcd_tag(running, default) == tag
+    assert carried_etcd.etcd_tag(running, default) == tag
 
 
 @pytest.mark.parametrize(
@@ -171,14 +178,14 @@ def test_etcds_members(member: dict[str, Any], interrupted: bool, services: tupl
     found["cp0"]["members"][1].update(member)
     found["cp1"]["interrupted"] = interrupted
     addresses = {name: theirs.ADDRESSES[name] for name in theirs.CONTROL_PLANES}
-    problems = [text for failed, text, _fix in take_over.etcd_problems(addresses, found, ()) if failed]
+    problems = [text for failed, text, _fix in take_over_refusals.etcd_problems(addresses, found, ()) if failed]
     assert [said in text for text in problems] == ([True] if said else [])
 
 
 def test_only_the_etcd_flags_are_not_manual_edits() -> None:
     etcd = {"flags": {"etcd-certfile": ["/a"]}, "volumes": {"etcd-certs-0": {}}}
     manual = {"cp0": {"kube-apiserver": etcd}, "cp1": {"kube-apiserver": {"flags": {"v": ["4"], **etcd["flags"]}}}}
-    assert take_over.manual_settings(manual) == ["kube-apiserver on cp1: --v=4"]
+    assert take_over_refusals.manual_settings(manual) == ["kube-apiserver on cp1: --v=4"]
 
 
 def test_an_address_filter_is_announced_and_must_be_on_the_control_planes() -> None:
@@ -195,7 +202,7 @@ def test_hosts_keep_their_own_reservations_and_new_ones_get_a_workers() -> None:
     worker = kubelet(kubeReserved={**theirs.RESERVED, "memory": "1Gi"}, systemReserved={"cpu": "1"})
     found = seen(worker, ["w3", "cp1"])
     found.found["cp1"]["kubelet"] = theirs.kubelet("cp1", kubeReserved={**theirs.RESERVED, "memory": "2Gi"})
-    shared, own = carried.variables(found)[carried.KUBELET], carried.own_reservations(found)
+    shared, own = carried.variables(found)["kubeops_kubelet_config"], carried_kubelet.own_reservations(found)
     assert (shared["kubeReserved"]["memory"], shared["systemReserved"]) == ("1Gi", {"cpu": "1"})
     assert {host: fields["kubeReserved"] for host, fields in own.items()} == {
         "cp0": {"memory": theirs.RESERVED["memory"]},
@@ -203,33 +210,37 @@ def test_hosts_keep_their_own_reservations_and_new_ones_get_a_workers() -> None:
         "cp2": {"memory": theirs.RESERVED["memory"]},
     }
     assert own["cp0"]["systemReserved"] == {"cpu": "0"}
-    assert carried.own_reservations(replace(found, given={**found.given, carried.KUBELET: shared})) == {}
-    assert carried.own_reservations(seen()) == {}
+    assert (
+        carried_kubelet.own_reservations(replace(found, given={**found.given, "kubeops_kubelet_config": shared})) == {}
+    )
+    assert carried_kubelet.own_reservations(seen()) == {}
 
 
 def test_a_host_with_another_runtime_gets_its_own_overrides():
     nvidia = {"runtimes": {"nvidia": {"options": {"BinaryName": "/usr/bin/nvidia-container-runtime"}}}}
     found = seen(lambda node: node["runtime"]["config"]["plugins"].update(gpu=nvidia), ["w3"])
-    own = carried.own_overrides(found)
-    assert carried.variables(found)[carried.OVERRIDES] == PORTS
+    own = carried_runtime.own_overrides(found)
+    assert carried.variables(found)[carried_model.OVERRIDES] == PORTS
     assert own == {"w3": {"plugins": {**PORTS["plugins"], "gpu": nvidia}}}
     again = replace(found, given={**found.given, **carried.variables(found)}, own_overrides=own)
-    assert (carried.variables(again), carried.own_overrides(again)) == ({}, {})
+    assert (carried.variables(again), carried_runtime.own_overrides(again)) == ({}, {})
 
 
 def test_etcds_metrics_port_is_kept_unless_it_would_become_public():
     def metrics(node):
         flags = node["etcd"]["flags"]
         own = flags["advertise-client-urls"].replace("https", "http").replace("2379", "2381")
-        flags[carried.METRICS] = f"{own},http://127.0.0.1:2381"
+        flags[carried_etcd.METRICS] = f"{own},http://127.0.0.1:2381"
 
     found = seen(metrics, theirs.CONTROL_PLANES)
-    assert carried.variables(found)["kubeops_etcd_extra_args"][carried.METRICS] == "http://0.0.0.0:2381"
+    assert carried.variables(found)["kubeops_etcd_extra_args"][carried_etcd.METRICS] == "http://0.0.0.0:2381"
     with pytest.raises(Refusal, match="public address"):
         carried.variables(replace(found, public=True))
-    decided = seen(metrics, theirs.CONTROL_PLANES, kubeops_etcd_extra_args={carried.METRICS: "http://127.0.0.1:2381"})
+    decided = seen(
+        metrics, theirs.CONTROL_PLANES, kubeops_etcd_extra_args={carried_etcd.METRICS: "http://127.0.0.1:2381"}
+    )
     flags = carried.variables(replace(decided, public=True))["kubeops_etcd_extra_args"]
-    assert flags[carried.METRICS] == "http://127.0.0.1:2381"
+    assert flags[carried_etcd.METRICS] == "http://127.0.0.1:2381"
 
 
 @pytest.mark.parametrize(("tag", "etcd"), [("v3.5.16", None), ("v3.6.10", {"local": {"imageTag": "3.6.10-0"}})])
