@@ -142,7 +142,7 @@ def found(host: str) -> dict[str, Any]:
         for name, url in {"docker.io": "https://registry-1.docker.io", "quay.io": MIRROR}.items()
     }
     runtime = {"config": toml.loads(CONTAINERD), "logins": [], "registries": registries, "proxy": False}
-    node = {"kubespray": True, "kubelet": kubelet(host), "runtime": runtime, "patches": False, "timer": False}
+    node = {"kubespray": True, "kubelet": kubelet(host), "runtime": runtime, "patches": {}, "timer": False}
     if host not in CONTROL_PLANES:
         return node
     cluster = {

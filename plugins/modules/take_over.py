@@ -103,7 +103,7 @@ found:
       is V(null) once it has been taken over.
   returned: O(parts) is empty
   type: dict
-  sample: {"kubespray": true, "kubelet": null, "runtime": null, "patches": false, "timer": false}
+  sample: {"kubespray": true, "kubelet": null, "runtime": null, "patches": {}, "timer": false}
 """
 
 from collections.abc import Mapping

@@ -58,6 +58,7 @@ print(urllib.request.urlopen("https://127.0.0.1:2379/v3/cluster/member/list", b"
 '"""
 # Settings that Kubespray gives each kubelet, and that the cluster does not store.
 KUBELET_FIELDS = ("clusterDNS", "cgroupDriver", "kubeReserved", "systemReserved", "evictionHard", "maxPods")
+PATCH = "kube-scheduler0+json.yaml"
 HEALTHY = "Nothing wrong was found"
 NAMESERVERS = ["10.233.0.11", "10.233.0.10"]
 
@@ -166,6 +167,18 @@ def test_the_read_only_playbooks_work_with_kubesprays_inventory(theirs: PlainClu
     assert "unknown" not in status.values()
 
 
+def test_the_scheduler_gets_a_patch(adopted: PlainCluster) -> None:
+    """As with kubeadm_patches. The other tests do not need this one."""
+    patch = json.dumps([{"op": "add", "path": "/spec/containers/0/command/-", "value": "--v=1"}])
+    script = f"""set -e; cd /etc/kubernetes; mkdir -p patches; echo '{patch}' > patches/{PATCH}
+        grep -q ^patches: kubeadm-config.yaml ||
+            sed -i '/^kind: InitConf/a patches:\\n  directory: /etc/kubernetes/patches' kubeadm-config.yaml
+        kubeadm init phase control-plane scheduler --config kubeadm-config.yaml
+        grep -e --v=1 manifests/kube-scheduler.yaml"""
+    for node in CONTROL_PLANES:
+        adopted.sh(node, script)
+
+
 def test_the_cluster_is_adopted(theirs: PlainCluster, adopted: PlainCluster) -> None:
     with without_loss(theirs, "adopt_cluster"):
         passed(theirs, "adopt_cluster", adopt_cluster_dest=str(adopted.own_inventory))
@@ -240,6 +253,14 @@ def test_the_cluster_is_taken_over(adopted: PlainCluster) -> None:
     units = adopted.sh("cp1", "systemctl is-active etcd k8s-certs-renew.timer", check=False).split()
     assert units == ["inactive" if STACKED else "active", "inactive"]
     traffic.verify(adopted, NODES)
+
+
+def test_the_patch_is_in_the_inventory_and_in_effect(adopted: PlainCluster) -> None:
+    if not adopted.sh("cp1", f"ls /etc/kubernetes/patches/{PATCH}", check=False):
+        pytest.skip("the cluster has no patch")
+    assert (adopted.own_inventory / ".kubeadm-patches" / PATCH).is_file()
+    for node in CONTROL_PLANES:
+        assert adopted.sh(node, "grep -c -e --v=1 /etc/kubernetes/manifests/kube-scheduler.yaml").strip() == "1"
 
 
 def test_only_old_pods_use_nodelocaldns(adopted: PlainCluster) -> None:

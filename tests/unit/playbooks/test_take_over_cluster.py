@@ -160,3 +160,19 @@ def test_one_signed_plan_covers_every_stage(
     nodes = dict.fromkeys(theirs.ADDRESSES, differs)
     said = run(tmp_path, *enforced, "-e", f"kubeops_approved_plan={plan}", **nodes)[1]
     assert "TASK [kubeops.cluster.node_prep" in said.partition("cluster_plan : Report the plan")[2], said
+
+
+@FULL_ONLY
+def test_patches_reach_the_plan_and_the_inventory(tmp_path: Path, variables: Path) -> None:
+    name, text = "kube-scheduler0+strategic.yaml", "metadata: {annotations: {team: a}}\n"
+    own = {host: answers(host) for host in theirs.CONTROL_PLANES}
+    for answered in own.values():
+        answered["take_over"]["found"]["patches"] = {f"/etc/kubernetes/patches/{name}": text}
+    code, said = run(tmp_path, "--check", "--diff", **own)
+    assert code == 0 and f"+{text}" in said and not (tmp_path / ".kubeadm-patches").exists(), said
+    own["cp0"]["static_pods"] = {"failed": True, "msg": "interrupted"}
+    said = run(tmp_path, **own)[1]
+    assert (tmp_path / ".kubeadm-patches" / name).read_text() == text, said
+    assert yaml.safe_load(variables.read_text())["kubeops_patches"] == "{{ inventory_dir }}/.kubeadm-patches"
+    code, said = run(tmp_path, "--check", **own)
+    assert code == 0 and "kubeadm-patches" not in said, said

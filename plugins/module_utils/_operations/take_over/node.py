@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import operator
+import re
 from collections.abc import Collection
 from dataclasses import dataclass
 from pathlib import Path
@@ -26,12 +27,13 @@ from . import kubelet, model, plan
 from .model import BIN_DIR, Part, Request
 
 KUBELET_CONFIG = f"{paths.KUBERNETES}/kubelet-config.yaml"
-PATCHES = f"{paths.KUBERNETES}/patches"
+KUBEADM_CONFIG = f"{paths.KUBERNETES}/kubeadm-config.yaml"
 NGINX = f"{paths.MANIFESTS}/nginx-proxy.yml"
 HAPROXY = f"{paths.MANIFESTS}/haproxy.yml"
 RUNTIME_PROXY = "/etc/systemd/system/containerd.service.d/http-proxy.conf"
 # For clients that were restarted a moment ago.
 CLIENTS_SECONDS = 120.0
+_CREDENTIALS = re.compile(r"//[^/@\s]+@|secret|passw|token|credential|(access|api|private).?key", re.IGNORECASE)
 
 
 def observe(runner: Runner) -> dict[str, Any]:
@@ -43,9 +45,17 @@ def observe(runner: Runner) -> dict[str, Any]:
         "kubelet": settings if text and Path(paths.KUBESPRAY_KUBELET_FLAGS).exists() else None,
         "runtime": _runtime() if theirs and not ownership.managed("containerd") else None,
         "kept_unit": _kept_unit() if theirs else "",
-        "patches": any(Path(PATCHES).glob("*.yaml")),
+        "patches": _patches(),
         "timer": _has_timer(runner),
     }
+
+
+def _patches() -> dict[str, str | None]:
+    """The files in kubeadm's directory of patches, by path. One that may have credentials does not leave the node."""
+    used = re.search(r"^patches:\s+directory: (\S+)", files.read_text(KUBEADM_CONFIG) or "", re.MULTILINE)
+    found = (str(path) for path in Path(used[1]).glob("*") if path.is_file()) if used else ()
+    texts = {path: files.read_text(path) or "" for path in sorted(found)}
+    return {path: None if _CREDENTIALS.search(text) else text for path, text in texts.items()}
 
 
 def _runtime() -> dict[str, Any]:

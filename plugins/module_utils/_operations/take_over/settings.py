@@ -7,8 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from typing import Any
 
-from ..._core import files, paths
+from ..._core import files, paths, simple_yaml
 from ..._core.plan import refuse
 from ..._kube.api import admin, config_map_data
 from ..._kubeadm import by_hand, drift, first_change, generate, journal
@@ -23,6 +24,11 @@ def require_kept(request: Request, addons: Sequence[str], manual: by_hand.Manual
         config_maps = {name: config_map_data(api, name) for name in wanted.config_maps}
     live = drift.Live(files.read_named(paths.MANIFESTS, generate.MANIFESTS, ".yaml"), config_maps=config_maps)
     planned = drift.plan(replace(wanted, kubelet={}), live)
-    refuse(drift.refuse_losing(planned, by_hand.read(by_hand.not_keepable(manual))))
+    pods: dict[str, Any] = {name: simple_yaml.parse(text) for name, text in wanted.manifests.items()}
+    unpatched = {
+        node: {name: by_hand.added(own[name], [by_hand.settings(pods[name])]) for name in own if name in pods}
+        for node, own in manual.items()
+    }
+    refuse(drift.refuse_losing(planned, unpatched))
     if not journal.is_configured():
         first_change.accounted(planned, accepted=accepted)

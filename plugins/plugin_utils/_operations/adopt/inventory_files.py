@@ -34,6 +34,9 @@ VARIABLES_HEAD = """\
 # Settings that differ from the defaults. All variables are listed in docs/variables.md.
 ---
 """
+# Ansible would read the files of any other directory as inventories.
+PATCHES = ".kubeadm-patches"
+PATCHES_VALUE = f"{{{{ inventory_dir }}}}/{PATCHES}"
 
 
 class Dumper(yaml.SafeDumper):
@@ -51,7 +54,7 @@ class Dumper(yaml.SafeDumper):
 
 
 def _text(dumper: Dumper, value: str) -> yaml.ScalarNode:
-    is_template = any(mark in value for mark in ("{{", "{%", "{#"))
+    is_template = value != PATCHES_VALUE and any(mark in value for mark in ("{{", "{%", "{#"))
     return dumper.represent_scalar("!unsafe" if is_template else "tag:yaml.org,2002:str", value)
 
 

@@ -23,6 +23,7 @@ from ..create import control_plane, kubelet_unit, kubernetes_packages, kubespray
 from . import etcd_hosts
 from .take_over_hosts import linux_nodes, of_machines, of_nodes
 from .take_over_inventory import Decided, inventory
+from .take_over_refusals import manual_settings
 
 ROLE = "take_over_cluster"
 NODE_PARTS = ("timer", "kubelet", "binaries", "proxy")
@@ -82,7 +83,7 @@ def everything(host: Host, *, old_endpoints: Sequence[str]) -> dict[str, Any]:
         return options
     return {
         **options,
-        "manual": host.live.get("manual") or {},
+        "manual": manual_settings(host.live.get("manual") or {}),
         "accept_losses": host.accepts_losses,
         "patch_files": control_plane.patches(host),
         "helm_release": cilium.without_cluster(host).name if cilium.from_chart(host) else "",

@@ -31,14 +31,16 @@ from . import (
     carried_etcd,
     carried_kubelet,
     carried_model,
+    carried_patches,
     carried_runtime,
     etcd_hosts,
+    inventory_files,
     inventory_update,
     without_vault,
 )
 from .carried_network import Manifest
 from .take_over_hosts import behind_nginx, linux_nodes, of_machines, of_nodes
-from .take_over_refusals import cluster_problems, etcd_problems, refuse_first
+from .take_over_refusals import cluster_problems, etcd_problems, manual_problems, refuse_first
 
 # The group of hosts whose containerd or kubelet has settings that the others lack.
 OWN_SETTINGS = "own_node_settings"
@@ -50,7 +52,7 @@ class Decided(TypedDict):
     """variables: the inventory's new ones. facts: by host, those that put them into effect.
 
     etcd_hosts: those that the group etcd lacks, or that lack variables, with these. own_settings: the same for
-    OWN_SETTINGS.
+    OWN_SETTINGS. patches: the texts of new kubeadm patches, by file name.
     """
 
     variables: dict[str, Any]
@@ -58,6 +60,7 @@ class Decided(TypedDict):
     facts: dict[str, dict[str, Any]]
     etcd_hosts: dict[str, dict[str, Any]]
     own_settings: dict[str, dict[str, Any]]
+    patches: dict[str, str]
     old_endpoints: list[str]
     moves: bool
     runtimes: list[str]
@@ -77,23 +80,31 @@ def decide(host: Host, *, read: PerHost) -> Decided:
         group = etcd_hosts.layout(host, machines)
         seen = replace(seen, found={name: {**own, "etcd": None} for name, own in found.items()})
     values = {**carried.variables(seen), **group.shared}
-    refuse_first(_variable_problems(host, seen, values), "take_over.inventory")
-    edits = inventory_update.instructions(values, seen.given)
+    patches = carried_patches.wanted(seen, Vault(host).texts(host.group(CONTROL_PLANE)[0], VARIABLES))
+    if not (patches or host.get(carried_patches.VARIABLE)):  # otherwise the plan checks what the patches keep
+        refuse_first(manual_problems(host), "take_over.cluster")
+    variables = {**values, **({carried_patches.VARIABLE: inventory_files.PATCHES_VALUE} if patches else {})}
+    refuse_first(_variable_problems(host, seen, variables), "take_over.inventory")
+    edits = inventory_update.instructions(variables, seen.given)
+    edits += f"# Copy {', '.join(patches)} from a control plane node to that directory.\n" if patches else ""
     _refuse_encrypted(host, values, edits)
     of_hosts = _of_hosts(host, seen)
     for own in (*group.hosts.values(), *of_hosts.values()):
         refuse_first(_credentials(own), "take_over.inventory")
         _refuse_encrypted(host, own, inventory_update.instructions(own, seen.given))
     shared = {name: value for name, value in values.items() if name != carried_model.OVERRIDES}
+    staged = {f"__{carried_patches.VARIABLE}": carried_patches.staged(patches)} if patches else {}
     port, endpoint = host.setting("kubeops_api_port"), values.get("kubeops_endpoint", host.get("kubeops_endpoint"))
     return {
-        "variables": values,
+        "variables": variables,
+        "patches": patches,
         "edits": edits,
         "facts": {
             name: {
                 **(shared if name in seen.own_overrides else values),
                 **group.hosts.get(name, {}),
                 **of_hosts.get(name, {}),
+                **staged,
             }
             for name in machines
         },
@@ -183,6 +194,7 @@ def inventory(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any], *, 
     plans = (
         inventory_update.add_group(source, "etcd", decided["etcd_hosts"], check=nodes.check_mode),
         inventory_update.add_group(source, OWN_SETTINGS, decided["own_settings"], check=nodes.check_mode),
+        carried_patches.write(directory, decided["patches"], check=nodes.check_mode),
         inventory_update.update(directory, values, edits, extra_vars.current(), check=nodes.check_mode),
     )
     steps, diffs = (step for part in plans for step in part.steps), (diff for part in plans for diff in part.diffs)

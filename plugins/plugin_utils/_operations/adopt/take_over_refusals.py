@@ -77,28 +77,29 @@ def cluster_problems(host: Host, found: Mapping[str, Mapping[str, Any]]) -> Iter
     unknown = sorted({*cluster["nodes"]} - set(node_names(linux_nodes(host), host.hostvars)))
     yield unknown, f"{some(unknown)} would lose the API", "add every node of the cluster to the inventory"
     yield cluster["calico_uses_etcd"], "Calico stores its data in etcd", "migrate it to the Kubernetes datastore first"
-    patched = [name for name, node in found.items() if node["patches"] and node["kubelet"]]
-    fix = "copy those in /etc/kubernetes/patches to the controller, and set kubeops_patches"
-    yield patched and not host.get("kubeops_patches"), f"the kubeadm patches of {some(patched)} would be lost", fix
     started = [name for name in found if (host.node_of(name).get("installation") or {}).get("start_overridden")]
     yield started, f"a drop-in sets the kubelet's ExecStart on {some(started)}", "move its flags to kubelet.env"
-    manual = "; ".join(manual_settings(host.live.get("manual") or {}, patched=bool(host.get("kubeops_patches"))))
+
+
+def manual_problems(host: Host) -> Iterator[tuple[Any, str, str]]:
+    """For a cluster without patches."""
+    manual = "; ".join(by_hand.lines(by_hand.read(manual_settings(host.live.get("manual") or {}))))
     fix = "set kubeops_manual_settings to keep or drop. Anything but flags and volumes is kept only by kubeops_patches"
     yield manual, f"static pods were edited manually: {manual}", fix
 
 
-def manual_settings(manual: Mapping[str, Mapping[str, Mapping[str, Any]]], *, patched: bool = False) -> list[str]:
-    """Manual edits, apart from the API servers' way to etcd. patched: the plan checks what the patches keep."""
+def manual_settings(manual: Mapping[str, Mapping[str, Mapping[str, Any]]]) -> dict[str, dict[str, dict[str, Any]]]:
+    """Manual edits, apart from the API servers' way to etcd."""
 
     def others(found: by_hand.Settings) -> by_hand.Settings:
         flags = {name: values for name, values in found.flags.items() if name not in ETCD_CLIENT}
         volumes = {name: volume for name, volume in found.volumes.items() if "etcd-certs" not in name}
-        return by_hand.Settings(flags, volumes, () if patched else found.others)
+        return by_hand.Settings(flags, volumes, found.others)
 
     nodes = by_hand.read(manual).items()
-    return by_hand.lines(
-        {node: {name: others(values) for name, values in own.items() if others(values)} for node, own in nodes}
-    )
+    return {
+        node: {name: others(values).as_dict() for name, values in own.items() if others(values)} for node, own in nodes
+    }
 
 
 def etcd_problems(

@@ -33,6 +33,8 @@ CASES: dict[str, tuple[str, str, dict[str, Any], str]] = {
     "its accepted loss": (pod(THEIRS, "profiling=false"), pod(OURS), {"accepted": True}, ""),
     "a ConfigMap": (pod(THEIRS), pod(OURS), {"proxy": "nodePortAddresses:\n- primary\n"}, "nodePortAddresses"),
     "other patches": (pod(THEIRS, more=ENV), pod(OURS), {"accepted": True}, "on cp1: env GODEBUG"),
+    "a flag that the patches lack": (pod(THEIRS, "v=4"), pod(OURS, "v=2"), {}, "on cp1: --v=4"),
+    "a patched flag": (pod(THEIRS, "v=4"), pod(OURS, "v=4"), {}, ""),
     "a patch that keeps it": (pod(THEIRS, more=ENV), pod(OURS, more=ENV), {}, ""),
 }
 
@@ -48,7 +50,7 @@ def test_losses(
     monkeypatch.setattr(settings.generate, "control_plane", lambda *_arguments: generated)
     monkeypatch.setattr(settings, "admin", nullcontext)
     monkeypatch.setattr(settings, "config_map_data", lambda *_arguments: {"config.conf": given.get("proxy", PROXY)})
-    edits = Settings({"etcd-certfile": ["/etc/ssl/etcd/node.pem"]}, others=["env GODEBUG"] if ENV in live else [])
+    edits = Settings({"v": ["4"]} if "v=4" in live else {}, others=["env GODEBUG"] if ENV in live else [])
     request, manual = Request(Runner(Programs()), Wanted("127.0.0.1:8443", ())), {"cp1": {"kube-apiserver": edits}}
     with pytest.raises(Refusal, match=refusal) if refusal else nullcontext():
         settings.require_kept(request, ["kube-proxy"], manual, accepted=given.get("accepted", False))

@@ -3,8 +3,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import replace
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -14,6 +15,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.adopt 
     carried_etcd,
     carried_kubelet,
     carried_model,
+    carried_patches,
     carried_runtime,
     take_over_refusals,
 )
@@ -185,7 +187,8 @@ def test_etcds_members(member: dict[str, Any], interrupted: bool, services: tupl
 def test_only_the_etcd_flags_are_not_manual_edits() -> None:
     etcd = {"flags": {"etcd-certfile": ["/a"]}, "volumes": {"etcd-certs-0": {}}}
     manual = {"cp0": {"kube-apiserver": etcd}, "cp1": {"kube-apiserver": {"flags": {"v": ["4"], **etcd["flags"]}}}}
-    assert take_over_refusals.manual_settings(manual) == ["kube-apiserver on cp1: --v=4"]
+    left = {"kube-apiserver": {"flags": {"v": ["4"]}, "volumes": {}}}
+    assert take_over_refusals.manual_settings(manual) == {"cp0": {}, "cp1": left}
 
 
 def test_an_address_filter_is_announced_and_must_be_on_the_control_planes() -> None:
@@ -249,3 +252,37 @@ def test_an_etcd_that_kubeadm_runs_already_gets_kubeadms_image(tag, etcd):
     found = seen(lambda node: node.update(etcd=None), kubeops_kubeadm_extra=extra)
     found = replace(found, cluster={**found.cluster, "etcd_tag": "3.5.21-0"})
     assert carried.variables(found)["kubeops_kubeadm_extra"].get("ClusterConfiguration", {}).get("etcd") == etcd
+
+
+SCHEDULER = {"kube-scheduler0+strategic.yaml": "metadata: {labels: {team: hush}}\n"}
+
+
+def patched(texts: Mapping[str, str | None]) -> Change:
+    return lambda found: found.update(patches={f"/patches/{name}": text for name, text in texts.items()})
+
+
+def test_only_patches_that_are_in_effect_are_carried() -> None:
+    idle = {"kubeletconfiguration1+merge.yaml": None, "etcd2+json.yaml": "[]", "kube-scheduler.yaml.old": ""}
+    change = patched({**SCHEDULER, **idle})
+    assert carried_patches.wanted(seen(change), ()) == SCHEDULER
+    assert carried_patches.wanted(seen(change, kubeops_patches="/mine"), ()) == {}
+
+
+@pytest.mark.parametrize(
+    ("found", "secrets", "evidence"),
+    [
+        (seen(patched(SCHEDULER), ["cp0", "cp1"]), (), "those of cp2 differ"),
+        (seen(patched(dict.fromkeys(SCHEDULER))), (), "strategic.yaml on cp0 may contain credentials"),
+        (seen(patched(SCHEDULER)), ("hush",), "may contain credentials"),
+    ],
+)
+def test_patches_that_are_left_to_the_user(found: carried_model.Seen, secrets: tuple[str], evidence: str) -> None:
+    with pytest.raises(Refusal, match=evidence):
+        carried_patches.wanted(found, secrets)
+
+
+def test_patches_are_written_once_and_never_replaced(tmp_path: Path) -> None:
+    runs = [carried_patches.write(str(tmp_path), SCHEDULER, check=check) for check in (True, False, False)]
+    assert [run.changed for run in runs] == [True, True, False]
+    with pytest.raises(Refusal, match="has other patches"):
+        carried_patches.write(str(tmp_path), {"kube-apiserver.yaml": ""}, check=True)
