@@ -22,6 +22,7 @@ description:
     can read, and is removed afterwards.
   - etcd quorum is checked before a control plane node joins.
   - A joining control plane node also gets missing files that the other API servers read, such as audit policies.
+    After the join, it gets the static pod kube-vip of the node that issued the credentials, unless it has one.
   - A node whose kubelet or kubeadm has a newer minor version than the API servers is refused.
   - With O(on_partial=reset), the node is first removed from the cluster. With O(on_partial=resume), the Node object and
     its pods stay, and the Node is only marked as not Ready. The kubelet is stopped for that, but only after the join
@@ -182,6 +183,7 @@ from ..module_utils._kubeadm import (
     probe,
 )
 from ..module_utils._kubeadm.confirmation import require_confirmation
+from ..module_utils._network.load_balancer import kube_vip, kube_vip_copy
 
 if TYPE_CHECKING:
     from ..module_utils._core.node_model import Kubernetes
@@ -256,7 +258,10 @@ def _act(
     runner: Runner, params: dict[str, Any], observed: Kubernetes, planned: Plan, known: plan.Known | None
 ) -> dict[str, Any]:
     node, given = argspec.node(params["node"]), dict(params["credentials"])
-    component_files.require(given.get("files") or {})
+    needed = dict(given.get("files") or {})
+    pods = {path: needed.pop(path) for path in list(needed) if path.startswith(f"{paths.MANIFESTS}/")}
+    manifests: component_files.Texts = dict(kube_vip_copy.completed(runner, pods, node.address))
+    component_files.require(needed)
     phases = []
     if plan.RESET in [step.action for step in planned.steps]:
         phases += act.reset(runner, node, observed["role"])
@@ -265,9 +270,9 @@ def _act(
     certificates_dir.link(params["certificates_dir"], control_plane=params["role"] == "control_plane")
     if params["encryption_file"]:
         encryption.install(params["encryption_file"], given.pop("encryption_config", ""))
-    elif paths.ENCRYPTION in (given.get("files") or {}):  # a former member may have the file with outdated keys
-        encryption.install(paths.ENCRYPTION, given["files"][paths.ENCRYPTION])
-    component_files.install(given.get("files") or {})
+    elif paths.ENCRYPTION in needed:  # a former member may have the file with outdated keys
+        encryption.install(paths.ENCRYPTION, needed[paths.ENCRYPTION])
+    component_files.install(needed)
     credentials = config.Credentials(**{key: given[key] for key in config.CREDENTIALS if key in given})
     # Without it, the kubelet logs an error every second. Packages create it, but kubeadm does not on a worker.
     Path(paths.MANIFESTS).mkdir(mode=0o700, parents=True, exist_ok=True)
@@ -276,6 +281,9 @@ def _act(
         if plan.keeps_etcd(observed, planned, known):
             document = act.without_etcd(runner, document)
         phases += act.join(runner, document, params["role"])
+    # Not earlier: the container runtime would create a directory in the place of admin.conf.
+    if manifests and not kube_vip.find():
+        component_files.install(manifests)
     joined = act.verify(runner, params["role"])
     act.remove_startup_flag()
     return {"phases": command.describe(phases), "kubernetes": joined}

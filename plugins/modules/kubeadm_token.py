@@ -107,6 +107,7 @@ ca_certificate:
 files:
   description:
     - Contents of additional files that this control plane's components read, by path, such as audit policies.
+    - The manifest of a static kube-vip is among them.
     - A path that ends with C(/) is a directory. The content is V(null) if the file cannot be copied.
   returned: when granted to a control plane
   type: dict
@@ -202,6 +203,7 @@ def _grant(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
         plan,
         stored_configuration,
     )
+    from ..module_utils._network.load_balancer import kube_vip_copy
 
     params, node = module.params, argspec.node(module.params["node"])
     control_plane, version = bool(params["certificate_key"]), credentials.version(client)
@@ -224,6 +226,10 @@ def _grant(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
     asked = {"known": known, "server_version": version}
     if module.check_mode:
         return {"changed": False, **asked}
+    needed = component_files.read(component_files.components()) if control_plane else {}
+    if control_plane:
+        advertised = own_etcd.api_server().argument("advertise-address")
+        needed.update(kube_vip_copy.read(Runner(module), advertised, node.name, node.address))
     authority = files.read_text(paths.CA_CERT) if anonymous_access.is_denied(client) else ""
     owner = credentials.upload_certificates(Runner(module), client, params["certificate_key"]) if control_plane else ""
     credentials.grant_token(client, params["token"], credentials.expiry(clock.now(), params["minutes"]))
@@ -236,7 +242,7 @@ def _grant(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
         "ca_cert_hashes": credentials.hashes(),
         "ca_certificate": authority,
         "encryption_config": files.read_text(params["encryption_file"]) if params["encryption_file"] else None,
-        "files": component_files.read(component_files.components()) if control_plane else {},
+        "files": needed,
         "proxy_variables": sorted(session_proxy.inherited()) if control_plane else [],
         "certificates_dir": cluster_configuration.certificates_dir(stored_configuration.read(client)),
     }

@@ -11,6 +11,7 @@ from __future__ import annotations
 import json
 import os
 import re
+import shlex
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace
@@ -374,3 +375,28 @@ def test_nodelocaldns_is_removed_after_a_reboot_of_every_node(adopted: PlainClus
     passed(adopted, "patch_nodes", patch_nodes_only=["reboots"])
     assert nodelocaldns.assert_removed_only_if_unused(adopted, (*NODES, NEW))
     traffic.verify(adopted, (*NODES, NEW))
+
+
+def test_a_new_control_plane_gets_kube_vip(adopted: PlainCluster) -> None:
+    """Instead of test_a_new_worker_reaches_services. cp1 and w2 need kube-vip's image, of version 0.9 or later."""
+    image = adopted.sh(NEW, "ctr -n k8s.io images ls -q | grep -m1 kube-vip:", check=False).strip()
+    if not image or NEW in adopted.nodes("cp1") or len(CONTROL_PLANES) > 1:
+        pytest.skip("needs one control plane node, and an unused node with kube-vip's image")
+    vip, path = f"{adopted.address('cp1').rpartition('.')[0]}.100", "/etc/kubernetes/manifests/kube-vip.yml"
+    pod = yaml.safe_load((Path(__file__).parents[1] / "unit/fixtures/kube-vip/0.8.0/manifest_pod_arp.txt").read_text())
+    interface = adopted.sh("cp1", f"ip -o address show to {adopted.address('cp1')}").split()[1]
+    own = {"vip_nodename": "cp1", "vip_interface": interface, "address": vip, "vip_subnet": "32"}
+    (container,), (volume,) = pod["spec"]["containers"], pod["spec"]["volumes"]
+    shared = [variable for variable in container["env"] if variable["name"] not in own]
+    container.update(image=image, env=[*shared, *({"name": name, "value": value} for name, value in own.items())])
+    volume["hostPath"]["path"] = "/etc/kubernetes/super-admin.conf"
+    adopted.sh("cp1", f"echo {shlex.quote(yaml.safe_dump(pod))} > {path}")
+    holds = f"timeout 90 sh -c 'until ip -o address show to {vip} | grep .; do sleep 1; done'"
+    adopted.sh("cp1", holds)
+
+    joining = {"control_plane": {"hosts": {NEW: {"ansible_host": adopted.address(NEW)}}}}
+    edit(adopted, {"all": {"children": joining}}, "hosts.yml")
+    passed(adopted, "add_nodes")
+    adopted.sh("cp1", f"rm {path}")
+    adopted.sh(NEW, holds)
+    assert adopted.kubectl("cp1", "-n kube-system get lease plndr-cp-lock --no-headers").split()[1] == NEW
