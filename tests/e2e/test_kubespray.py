@@ -97,7 +97,7 @@ def test_etcd_on_a_worker_stays_a_service(theirs: KubesprayCluster, tmp_path: Pa
 
     assert "restart w1" in passed(cluster, TAKE_OVER, "--check", "--diff").output
     assert cluster.sh("w1", "ls -d /etc/etcd /var/lib/kubeops/kubespray", check=False) == ""
-    passed(cluster, TAKE_OVER)
+    assert "could not store its keys" not in " ".join(passed(cluster, TAKE_OVER).output.split())
     assert sorted(members(cluster)) == list(cluster.names) and {*members(cluster).values()} == ids
     for node in cluster.names:
         assert cluster.sh(node, "cat /etc/etcd/pki/ca.crt") == authority

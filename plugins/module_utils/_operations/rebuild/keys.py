@@ -19,7 +19,7 @@ from typing import Any
 from ..._core import files, paths
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
-from ..._etcd import access, retention, sealed
+from ..._etcd import access, retention, sealed, service_data
 from ..._etcd.gateway import Gateway
 from ..._etcd.sealed import CONTROL_PLANE, ETCD, Files
 from ..._etcd.ship import settings, unit
@@ -27,7 +27,6 @@ from ..._etcd.snapshot_store import Completion
 from ..._kube import static_pod
 from ..._kube.api import API_SERVER_MANIFEST
 from ..._kubeadm import backup_traits, component_files
-from ..etcd_instance.unit import SETTINGS
 from . import needs, stored
 
 # Outside of /registry, so the API server neither serves nor removes them.
@@ -72,7 +71,9 @@ def _recipients(path: str) -> list[str]:
 def gateways(kind: str) -> list[Gateway]:
     """How this host reaches an external etcd, as a member or as an API server. Read each time, as members change."""
     if kind == sealed.ETCD:
-        urls = re.findall(r'^ETCD_ADVERTISE_CLIENT_URLS="?([^\s",]+)', files.read_text(SETTINGS) or "", re.MULTILINE)
+        # A take-over takes its backup when the host has the CA, but still runs Kubespray's service.
+        text = next(filter(None, map(files.read_text, service_data.ENVIRONMENTS)), "")
+        urls = re.findall(r'^ETCD_ADVERTISE_CLIENT_URLS="?([^\s",]+)', text, re.MULTILINE)
         return [Gateway(url, **access.EXTERNAL) for url in urls]
     server = static_pod.parse(files.read_text(API_SERVER_MANIFEST) or "")
     client = [server.argument(f"etcd-{name}file") for name in ("ca", "cert", "key")]
