@@ -37,7 +37,7 @@ def collect() -> dict[str, Files]:
     """This host's files, as a control plane node and as the holder of an external etcd's CA."""
     found = {}
     if files.read_bytes(API_SERVER_MANIFEST):
-        shared = _read((*needs.SHARED, *needs.STACKED_CA, paths.HARDENING, unit.KEY))
+        shared = _read((*needs.SHARED, *needs.STACKED_CA, paths.HARDENING, paths.KUBELET_KEPT, unit.KEY))
         found[CONTROL_PLANE] = {**component_files.read(component_files.components()), **shared}
     if len(authority := _read(needs.EXTERNAL_CA)) == len(needs.EXTERNAL_CA):
         found[ETCD] = authority

@@ -10,7 +10,7 @@ drop-in, which new nodes get from a control plane node. systemd applies a change
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ....module_utils._core import paths
@@ -56,6 +56,17 @@ def files(host: Host) -> dict[str, str]:
     kept = {paths.KUBELET_KEPT: inherited} if inherited else {}
     admitting = _addresses_file(addresses(host)) if filters_addresses(inherited or _kept(host)) else {}
     return {**cgroup_files(host), **kept, **admitting}
+
+
+def restored(host: Host, backed_up: Mapping[str, str | None]) -> dict[str, str | None]:
+    """A backup's files for the first node of a rebuild, whose filter must admit the new addresses from the start."""
+    if not filters_addresses(backed_up.get(paths.KUBELET_KEPT) or ""):
+        return dict(backed_up)
+    endpoint = parse_endpoint(str(host["kubeops_endpoint"]))
+    if endpoint and host_networks([endpoint[0]]):
+        return {**backed_up, **_addresses_file(addresses(host))}
+    # A DNS name may have a new address now, which the filter would block.
+    return {path: text for path, text in backed_up.items() if path != paths.KUBELET_KEPT}
 
 
 def addresses(host: Host) -> list[str]:

@@ -17,7 +17,7 @@ from ..._inventory.cluster_nodes import cluster_nodes, node_names
 from ..._inventory.live_settings import ETCD_FILES
 from ..._rules.preflight.rules_node import KUBELET_PORT
 from ..._run.host import Host, named, unique
-from ..create import control_plane
+from ..create import control_plane, kubespray_units
 from ..etcd import etcd
 from ..etcd.etcd_restore import DIRECTORY
 from .backup import Backup, documents, keys
@@ -106,7 +106,7 @@ def first_node(host: Host, *, backup: Backup, plan: Plan) -> dict[str, Any]:
     return {
         "node": {**control_plane.node(host), "api_port": int(host["kubeops_api_port"])},
         "documents": [cluster, kubelet],
-        "files": {paths.HARDENING: f"{plan['hardening']}\n", **files},
+        "files": {paths.HARDENING: f"{plan['hardening']}\n", **kubespray_units.restored(host, files)},
         "snapshot": {
             "restore": {**_restore(backup, plan), "token": _token(plan)},
             "revision": backup["revision"],

@@ -83,3 +83,11 @@ def test_reserved_cgroups_exist_before_the_kubelet_and_hold_the_runtime() -> Non
 @pytest.mark.parametrize("given", [{"kubeops_kubelet_config": RESERVED}, THEIRS])
 def test_other_clusters_get_no_drop_in(given: dict[str, Any]) -> None:
     assert kubespray_units.files(node(**given)) == {}
+
+
+def test_a_rebuild_restores_the_filter_only_with_the_new_addresses() -> None:
+    backed_up = {paths.CA_CERT: "ca", paths.KUBELET_KEPT: FILTER}
+    restored = kubespray_units.restored(node("absent"), backed_up)
+    assert restored == {**backed_up, **kubespray_units.files(node("absent", clusters=FILTER))} != backed_up
+    assert kubespray_units.restored(node("absent", kubeops_endpoint="api:6443"), backed_up) == {paths.CA_CERT: "ca"}
+    assert kubespray_units.restored(node("absent"), {paths.CA_CERT: "ca"}) == {paths.CA_CERT: "ca"}
