@@ -14,6 +14,7 @@ from ..._core.runner import Runner
 from ..._kube.api import ApiClient, admin
 from ..._kubeadm import cluster_configuration, config, reconfigure, stored_configuration
 from ..._kubeadm.probe import own_node_name
+from ..._network.cni.installed import HTTPS_PORT
 from . import plan
 
 
@@ -40,6 +41,6 @@ def act(runner: Runner, planned: Plan, wanted: plan.Wanted) -> None:
 def node_document(api: ApiClient) -> str:
     """kubeadm's configuration for this node, to be placed before the ClusterConfiguration."""
     own = urlsplit(api.url)
-    document = config.upload_certs_document("", own.hostname or "", own.port or plan.HTTPS_PORT)
+    document = config.upload_certs_document("", own.hostname or "", own.port or HTTPS_PORT)
     del document["certificateKey"]
     return config.dump([{**document, "nodeRegistration": {"name": own_node_name()}}]) + "---\n"
