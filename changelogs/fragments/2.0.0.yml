@@ -117,6 +117,8 @@ minor_changes:
     other hosts, reserved resources, hardened kubelets, ``remove_anonymous_access`` and a host's own containerd settings.
   - Kubespray - a take-over removes nodelocaldns from the nodes' nameservers, and Calico 3.32 or later then follows
     kube-proxy's mode. ``create_cluster`` deletes nodelocaldns when nothing uses it, also after an earlier take-over.
+  - Kubespray - a take-over copies ``kubeadm_patches`` to the inventory. Joining control plane nodes get kube-vip's static
+    pod, so do not copy it afterwards.
   - Backups - upgrades, migrations, rescues, take-overs, stops and resets take the same backup as ``backup_etcd``, with
     its encryption and targets. ``reset_cluster`` prints the command that rebuilds the cluster from it.
   - Backups - the binary ``age`` is needed only for SSH keys and age plugins.
@@ -180,6 +182,10 @@ bugfixes:
     ``change_address`` now refuse the node that ``k8sServiceHost`` names.
   - Upgrades and patches - they went on to the next node although the change had broken a node's pod network or
     kube-proxy, because such a Node is Ready. It now stays cordoned, and counts as failed.
+  - Cilium - without kube-proxy on Linux before 6.6, a reset cut the machine off the network. It now detaches Cilium's
+    programs first, and needs ``tc`` for that. ``drill_node_failure`` also blocked SSH until its timer expired.
+  - Cilium - restores brought back an old version or API address, and old addresses of pods and nodes. A working Cilium
+    now stays, and a snapshot's version that exits on the nodes' kernel is refused.
   - Cilium - firewall rules and the port check ignored ``tunnelPort``. The test with pods failed if a policy admitted
     only pods to CoreDNS.
   - Diagnosis - it blamed healthy nodes for the routes and rules of VPNs and Docker, for nftables rules, and for
