@@ -86,6 +86,16 @@ def wrong_api_address(cluster: Cluster) -> Iterator[float]:
     wait_for_agents(cluster)
 
 
+@outage("cilium.rp_filter", names="lxc*")
+def reverse_path_filter(cluster: Cluster) -> Iterator[float]:
+    """As systemd's defaults set it, if a file overrides Cilium's."""
+    for node in ("cp1", "w1", "w2"):
+        cluster.sh(
+            node, "echo 2 | tee /proc/sys/net/ipv4/conf/lxc*/rp_filter /proc/sys/net/ipv4/conf/cilium_*/rp_filter"
+        )
+    yield 45
+
+
 # Addresses
 
 

@@ -241,7 +241,7 @@ _FAR_REACHING = (
 )  # fmt: skip
 _NO_SANDBOX = ("pods.sandbox", "job.starting", "test.start")
 _CILIUM: Mapping[str, tuple[str, ...]] = {
-    **dict.fromkeys((CILIUM_AGENT, CILIUM_WAITING), ("pods.agent", *_POD_TRAFFIC, *_NO_SANDBOX)),
+    **dict.fromkeys((CILIUM_AGENT, CILIUM_WAITING), ("pods.agent", "dns.taints", *_POD_TRAFFIC, *_NO_SANDBOX)),
     CILIUM_SANDBOX: _NO_SANDBOX,
     "cilium.operator": ("unhealthy.pod",),
     "cilium.policy": ("dns.policy", "dns.failing", "dns.answers", "test.dns", "pods.unreachable", "pods.services"),

@@ -153,6 +153,7 @@ def sysctls() -> Sysctls:
     wanted = [
         *(path for pattern in SYSCTLS for path in root.glob(pattern)),
         *(link / setting for link in links for setting in PER_LINK),
+        *(path for path in root.glob("net/ipv4/conf/lxc*/rp_filter") if settings.text(path).strip() not in ("0", "")),
     ]
     usable = (path for path in wanted if not NOT_SETTINGS.search(path.name) and path.is_file())
     return Sysctls(

@@ -23,6 +23,7 @@ def causes(seen: Evidence) -> Iterator[Cause]:
     for rule in (
         datapath.tunnel,
         agents.causes,
+        datapath.reverse_path_filter,
         datapath.plugin,
         addresses,
         datapath.services,

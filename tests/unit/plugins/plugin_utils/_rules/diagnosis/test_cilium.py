@@ -159,6 +159,28 @@ def test_a_deny_rule_gets_no_exception() -> None:
     assert [cause["commands"] for cause in causes(case) if cause["rule"] == "cilium.policy"] == [[]]
 
 
+@pytest.mark.parametrize(
+    ("device", "fails", "named"),
+    [("lxc12ab", True, True), ("all", True, True), ("eth0", True, False), ("all", False, False)],
+)
+def test_the_reverse_path_filter_counts_only_for_ciliums_devices(device: str, fails: bool, named: bool) -> None:
+    case = recorded("healthy")
+    files = [
+        {"path": f"/etc/sysctl.d/{name}.conf", "name": "net.ipv4.conf.*.rp_filter", "value": "2"}
+        for name in ("50-default", "99-zzzz")
+    ]
+    values = f"net/ipv4/conf/{device}/rp_filter=2"
+    case["nodes"]["w1"]["live"]["sysctls"] = {"values": values, "settings": files, "connections": 0}
+    for host, probes in case["paths"].items() if fails else ():
+        for probe in (probe for probe in probes if "node" in probe and (host == "w1") != (probe["node"] == "w1")):
+            probe["seen"] = "" if probe["kind"] == "large_packets" else "TimeoutError: timed out"
+    found = [cause for cause in causes(case) if cause["rule"] == "cilium.rp_filter"]
+    assert [cause["hosts"] for cause in found] == [["w1"]] * named
+    for cause in found:
+        assert f"echo 0 | tee /proc/sys/net/ipv4/conf/{device.replace('12ab', '*')}/rp_filter" in command(cause)
+        assert "99-zzzz.conf" in str(cause["evidence"]) and "50-default" not in str(cause["evidence"])
+
+
 @pytest.mark.parametrize(("port", "rules"), [(8472, ["cilium.tunnel"]), (4789, [])])
 def test_only_a_device_on_the_same_port_keeps_the_tunnel_down(port: int, rules: list[str]) -> None:
     case = recorded("healthy")
