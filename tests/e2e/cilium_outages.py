@@ -86,6 +86,16 @@ def wrong_api_address(cluster: Cluster) -> Iterator[float]:
     wait_for_agents(cluster)
 
 
+@outage("pods.firewall", names="UDP port 8472")
+def firewall_without_the_tunnel(cluster: Cluster) -> Iterator[float]:
+    chain = (
+        "chain input { type filter hook input priority 10; policy drop; iifname lo accept; ip protocol tcp accept; }"
+    )
+    cluster.sh("w1", f"echo 'table ip host {{ {chain}; }}' | nft -f -")
+    yield 0
+    cluster.sh("w1", "nft delete table ip host")
+
+
 @outage("cilium.rp_filter", names="lxc*")
 def reverse_path_filter(cluster: Cluster) -> Iterator[float]:
     """As systemd's defaults set it, if a file overrides Cilium's."""

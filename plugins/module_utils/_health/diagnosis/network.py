@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 import re
 import socket
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Any, cast
@@ -40,13 +40,14 @@ def collect(runner: Runner, peers: Sequence[Mapping[str, Any]] = ()) -> NodeNetw
     Routes and connections to the node's own ports are only needed, and only returned, if a rule can block traffic.
     """
     tables, listeners = rulesets.collect(runner), list(_listeners(runner))
-    interfaces, ends = _interfaces(runner), dict(_ends(peers))
+    links = _ip(runner, "address")
+    interfaces, ends = _interfaces(links), dict(_ends(peers))
     outward = [source for source, target in reversed(ends.values()) if source != target]
     address = next(iter(outward or [ip for ip, name in interfaces.items() if name != "lo"]), LOOPBACK)
     return {
         "configurations": [path.name for path in leaked_addresses.configurations()],
         "network_name": leaked_addresses.network_name(),
-        "mtus": {path.parent.name: int(path.read_text()) for path in Path("/sys/class/net").glob("*/mtu")},
+        "mtus": {link["ifname"]: link["mtu"] for link in links},
         "filters": list(_filters(tables))[:MAX_RULES],
         "lost_resolver": _lost(Path(resolv_conf())),
         "nameservers": nameservers(files.read_text(resolv_conf()) or ""),
@@ -98,11 +99,11 @@ def _ip(runner: Runner, *words: str) -> list[dict[str, Any]]:
     return list(json.loads(rulesets.output(runner, "ip", "-json", *words) or "[]"))
 
 
-def _interfaces(runner: Runner) -> dict[str, str]:
+def _interfaces(links: Iterable[Mapping[str, Any]]) -> dict[str, str]:
     """The interface of each address. kube-ipvs0 has those of all Services."""
     return {
         address["local"]: link["ifname"]
-        for link in _ip(runner, "address")
+        for link in links
         for address in link.get("addr_info", ())
         if address.get("scope") != "link" and link["ifname"] != "kube-ipvs0"
     }
