@@ -183,7 +183,7 @@ bugfixes:
   - Upgrades and patches - they went on to the next node although the change had broken a node's pod network or
     kube-proxy, because such a Node is Ready. It now stays cordoned, and counts as failed.
   - Cilium - without kube-proxy on Linux before 6.6, a reset cut the machine off the network. It now detaches Cilium's
-    programs first, and needs ``tc`` for that. ``drill_node_failure`` also blocked SSH until its timer expired.
+    programs first, and needs ``tc`` on every kernel. ``drill_node_failure`` blocked SSH until its timer expired.
   - Cilium - restores brought back an old version or API address, and old addresses of pods and nodes. A working Cilium
     now stays, and a snapshot's version that exits on the nodes' kernel is refused.
   - Cilium - firewall rules and the port check ignored ``tunnelPort``. The test with pods failed if a policy admitted

@@ -259,7 +259,7 @@ def _act(
 ) -> dict[str, Any]:
     node, given = argspec.node(params["node"]), dict(params["credentials"])
     needed = dict(given.get("files") or {})
-    pods = {path: needed.pop(path) for path in list(needed) if path.startswith(f"{paths.MANIFESTS}/")}
+    pods = {path: needed.pop(path) for path in list(needed) if path.startswith(kube_vip_copy.STEM)}
     manifests: component_files.Texts = dict(kube_vip_copy.completed(runner, pods, node.address))
     component_files.require(needed)
     phases = []

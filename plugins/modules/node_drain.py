@@ -452,8 +452,8 @@ def _schedulable(module: AnsibleModule, client: api.ApiClient, names: list[str])
         broken = extended_guard.wait(client, recorded, params["wait_timeout"])
     nodes = [read.node(client, name) for name in names if name not in broken]
     cordoned = [node.name for node in nodes if node.unschedulable and node.cordoned_by == params["reason"]]
-    waits = params["pod_network"] and not module.check_mode
-    offline = agents.wait(client, cordoned, params["wait_timeout"]) if waits else {}
+    seconds = 0 if module.check_mode else params["wait_timeout"]
+    offline = agents.wait(client, cordoned, seconds) if params["pod_network"] else {}
     nodes = [node for node in nodes if node.name not in offline]
     plans = {node.name: plan.uncordon(node, params["reason"]) for node in nodes}
     ended = [node.name for node in nodes if node.name in recorded and node.cordoned_by in ("", params["reason"])]

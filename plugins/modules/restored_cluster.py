@@ -214,7 +214,7 @@ def _ready(module: AnsibleModule) -> dict[str, Any]:
 
 def _repaired(module: AnsibleModule) -> dict[str, Any]:
     with privileged() as api:
-        repairs = (cilium_nodes.restart, cilium_endpoints.replace)
+        repairs = (cilium_nodes.restart, cilium_endpoints.replace) if cilium.agents(api) else ()
         plans = [repair(api, module.params["timeout"], module.check_mode) for repair in repairs]
     return Plan(tuple(step for planned in plans for step in planned.steps)).as_result()
 

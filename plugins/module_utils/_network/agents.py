@@ -22,6 +22,8 @@ DAEMON_SETS = {*BY_DAEMON_SET, "kube-proxy"}
 # flannel and kube-proxy have no readiness probe, so they are ready until they exit. And for a moment after a boot, a
 # pod still has its earlier status.
 STEADY_SECONDS = 5
+# An agent is not ready without one of these pods, which the cordon may keep from starting.
+NEEDED = ("calico-typha-", "antrea-controller-", "kube-ovn-controller-", "ovn-central-")
 FIELDS = ("metadata.name", "metadata.namespace", "metadata.ownerReferences", "status")
 
 Object = Mapping[str, Any]
@@ -42,13 +44,16 @@ def problems(node: Object, pods: Iterable[Object], now: datetime) -> Iterator[st
 
 
 def wait(client: ApiClient, names: Collection[str], seconds: float) -> dict[str, list[str]]:
-    """The problems that are left after this time, by node."""
+    """The problems that are left after this time, by node. None if an agent may be waiting for the uncordon."""
+
+    def pods(node: str) -> Iterator[Object]:
+        return client.each(f"{object_path('pods', '')}?fieldSelector={quote(f'spec.nodeName={node}')}", FIELDS)
 
     def of_node(name: str) -> list[str]:
-        pods = client.each(f"{object_path('pods', '')}?fieldSelector={quote(f'spec.nodeName={name}')}", FIELDS)
-        return list(problems(client.get(object_path("nodes", name)) or {}, pods, clock.now()))
+        return list(problems(client.get(object_path("nodes", name)) or {}, pods(name), clock.now()))
 
     def look() -> dict[str, list[str]]:
-        return {name: found for name in names if (found := of_node(name))}
+        found = {name: lines for name in names if (lines := of_node(name))}
+        return {} if found and any(pod["metadata"]["name"].startswith(NEEDED) for pod in pods("")) else found
 
     return clock.watch(look, lambda found: not found, max(seconds, STEADY_SECONDS))

@@ -20,6 +20,7 @@ from ..._core.runner import Runner
 from ..._host import unmanaged_pods
 from . import kube_vip, probe
 
+STEM = f"{paths.MANIFESTS}/kube-vip"
 ADDRESSES = ("bgp_routerid", "bgp_sourceip")
 INTERFACES = ("vip_interface", "vip_servicesinterface", "bgp_routerinterface", "bgp_sourceif")
 # Stands for the interface with the node's address, whose name only the joining node knows.
@@ -44,7 +45,7 @@ def read(runner: Runner, own_address: str, name: str, address: str) -> dict[str,
     for volume in pod["spec"].get("volumes") or ():
         if volume.get("hostPath", {}).get("path") == f"{paths.KUBERNETES}/super-admin.conf":  # not on joined nodes
             volume["hostPath"]["path"] = paths.ADMIN_CONF
-    return {f"{paths.MANIFESTS}/{source.name}": json.dumps(pod)}
+    return {f"{STEM}{source.suffix}": json.dumps(pod)}
 
 
 def completed(runner: Runner, manifests: Mapping[str, str], address: str) -> Iterator[tuple[str, str]]:

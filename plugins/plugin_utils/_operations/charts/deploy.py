@@ -32,8 +32,8 @@ FIXES = {
     helm.UNREACHABLE: "check the load on the controller and the control plane, and run again",
     "invalid ownership metadata": "another release or a manifest has installed these objects. Keep managing them that "
     "way: turn them off in values, or do not list the chart. For Cilium, keep cni_manifest or set kubeops_cni to none",
-    "conflict with": "another field manager owns these fields. Put its settings into values, or overwrite them with "
-    "addons_force_conflicts (for Cilium, cni_force_conflicts)",
+    "Apply failed with": "another field manager owns these fields. Put its settings into values, or overwrite them "
+    "with -e addons_force_conflicts=true (for Cilium, -e cni_force_conflicts=true)",
     "no matches for kind": "install the CustomResourceDefinitions first, with an earlier entry of kubeops_extra_addons",
 }
 

@@ -16,7 +16,7 @@ from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.model import parse_endpoint
 from ..._plan.decide import Change
 from ..._run import local_balancers
-from ..._run.host import Host
+from ..._run.host import Host, unique
 from ..._run.inputs import PerHost, Result
 from ..._run.maintenance import Disruption, DryRun, of_plan
 from ..._run.step import Steps, cluster_step_on_demand, on_demand
@@ -96,10 +96,15 @@ def _require_loopback(host: Host) -> None:
         )
 
 
+def cilium_endpoints(host: Host, config_maps: PerHost) -> list[str]:
+    """Those that Cilium's agents use instead of the Service kubernetes."""
+    return unique(*(config_maps[name].get("cilium", ()) for name in host["ansible_play_hosts_all"]))
+
+
 def cilium_behind(host: Host, config_maps: PerHost) -> list[str]:
     """Cilium's endpoints other than the new one."""
-    used = [endpoint for name in host["ansible_play_hosts_all"] for endpoint in config_maps[name].get("cilium", ())]
-    return [endpoint for endpoint in used if parse_endpoint(endpoint) != parse_endpoint(str(host["kubeops_endpoint"]))]
+    new = parse_endpoint(str(host["kubeops_endpoint"]))
+    return [endpoint for endpoint in cilium_endpoints(host, config_maps) if parse_endpoint(endpoint) != new]
 
 
 def _is_api_server(host: Host, endpoint: str) -> bool:
@@ -118,7 +123,7 @@ def refuse_dropping(host: Host, *, balancers: PerHost, config_maps: PerHost) -> 
         raise Refusal(
             "the old endpoint cannot be removed while Cilium uses it",
             f"its agents connect to {some(behind)}",
-            f"put the old endpoint back into {OLD}, and run again",
+            f"put the old endpoint back into {OLD}, and run again. That moves Cilium, or says how to",
             rule="endpoint.cilium",
         )
     if silent:

@@ -13,12 +13,16 @@ from ..._run.host import Host
 from ..._run.inputs import PerHost
 from ..._run.step import Steps, procedure
 from ..charts import cilium, cilium_rollout
-from .endpoint import cilium_behind
+from .endpoint import cilium_behind, cilium_endpoints, old
 
 
 def move(planes: ControlPlanes, host: Host, options: Mapping[str, Any], *, config_maps: PerHost) -> dict[str, Any]:
-    """Deploy the chart, if the inventory manages a Cilium that uses another endpoint."""
-    due = cilium_behind(host, config_maps) and host.get("kubeops_cni") and cilium.wanted(host) is not None
+    """Deploy the chart, if the inventory manages a Cilium that uses another endpoint.
+
+    After an interruption, all agents may have the new one although the rollout is unfinished.
+    """
+    moving = cilium_behind(host, config_maps) or (old(host) and cilium_endpoints(host, config_maps))
+    due = moving and host.get("kubeops_cni") and cilium.wanted(host) is not None
     return cilium_rollout.apply(planes, host, options) if due else {}
 
 
