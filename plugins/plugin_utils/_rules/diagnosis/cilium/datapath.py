@@ -57,8 +57,8 @@ def reverse_path_filter(seen: Evidence) -> Iterator[Cause]:
             continue
         old = {re.sub(r"/(lxc|cilium_)[^/]*/", r"/\1*/", path): value for path, value in on.items()}
         change = [
-            Step(*(f"echo {value} | tee /proc/sys/{path}" for value in (0, old[path])), f"cat /proc/sys/{path}")
-            for path in sorted(old)
+            Step(f"echo 0 | tee /proc/sys/{path}", f"echo {value} | tee /proc/sys/{path}", f"cat /proc/sys/{path}")
+            for path, value in sorted(old.items())
         ]
         files = [
             setting
