@@ -72,8 +72,9 @@ def test_an_upgrade_goes_on_without_a_worker_that_dies(tmp_path: Path, downloads
     run = stage.run([role("upgrade_cluster")], kubeops_version="1.36.3", upgrade_cluster_hooks=hooks, **source)
     assert run.returncode == (4 if downloads else 0), run.stdout
     assert (run.stdout + run.stderr).count("goes on without w2") == 1
+    calls = [call for call in stage.calls if call.asked.get("state") != "pulled"]
     for module, hosts in {"kubelet_upgrade": ["w1", "w3"], "cluster_verify": ["cp1", "w1", "w3"]}.items():
-        assert sorted(call.host for call in stage.calls if call.module == module) == hosts
+        assert sorted(call.host for call in calls if call.module == module) == hosts
     assert [call.asked for call in stage.calls if call.module == "kube_proxy_pod"][-1] == {"node": "w3"}
 
 
