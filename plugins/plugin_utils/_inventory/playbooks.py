@@ -410,7 +410,8 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         while_restoring=True,
         advised=(
             "etcd_restore_other_cluster", "etcd_restore_without_hash", "etcd_restore_encryption_keys",
-            "etcd_restore_certificates", "etcd_restore_bump_revision", *TO_RESTART_ETCD, *TO_FETCH,
+            "etcd_restore_certificates", "etcd_restore_bump_revision", "cni_force_conflicts", *TO_RESTART_ETCD,
+            *TO_FETCH,
         ),
         for_one_node="run rescue_etcd, which needs no snapshot",
         while_migrating=True,

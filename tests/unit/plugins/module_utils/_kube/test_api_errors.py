@@ -160,7 +160,7 @@ def drain(server: Server) -> Any:
     options = {
         "batches": [["node-2"]], "beside": [], "reason": "test", "delete_empty_dir": True, "evict_unmanaged": False,
         "grace_period": -1, "timeout": 60, "settle_timeout": 0, "removing": [], "abandon_local_volumes": False,
-        "wait_for": None, "wait_timeout": 0, "extended_resources": True,
+        "wait_for": None, "wait_timeout": 0, "extended_resources": True, "pod_network": True,
     }  # fmt: skip
     seen = []
     for wanted in ("drainable", "drained", "schedulable"):

@@ -43,7 +43,7 @@ def copy(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Copy:
         manifests = dict(kube_vip_copy.completed(RUNNER, sent, NEW))
         for path, manifest in manifests.items():
             pod = unmanaged_pods.parse(path, manifest)
-            assert path == str(tmp_path / "vip.yml") and pod and kube_vip.of_pod(pod)
+            assert path == f"{kube_vip_copy.STEM}.yml" and pod and kube_vip.of_pod(pod)
         return [yaml.safe_load(manifest) for manifest in manifests.values()]
 
     return copied
