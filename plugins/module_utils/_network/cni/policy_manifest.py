@@ -133,6 +133,7 @@ def _pod(image: str, args: Sequence[str]) -> dict[str, Any]:
         "priorityClassName": "system-node-critical",
         "serviceAccountName": NAME,
         "enableServiceLinks": False,
+        "terminationGracePeriodSeconds": 2,  # kube-router would wait for scripts.RESTORE
         "containers": [controller, guard],
         "volumes": list(map(_volume, _VOLUMES)),
     }

@@ -112,6 +112,8 @@ request() {
 # While the API is unreachable, the old rules stay. kube-router does not repeat a failed sync, so this tries until the
 # next one is due (--iptables-sync-period). Waiting longer would fail the liveness probe.
 # Every change of a pod causes a sync on every node, so confirmations are kept for less than one such period.
+# Without policies, such syncs are useless, and would keep a core of each node busy. So the next one waits for the
+# first policy, or for 30 seconds. curl ends at the watch's first event, which it cannot write.
 _RESTORE = r"""set -o pipefail
 PATH=${PATH#*:} program=${0##*/}
 [ "$1" != --help ] || exec "$program" "$@"
@@ -141,8 +143,12 @@ if [ "$lost" ]; then
   done
 fi
 printf '%s\n' "$rules" | "$program" "$@"
+urgent=
+[ -e "$judged" ] && ! grep -q ^policy "$RUN"/*.judged "$RUN/$program.new" || urgent=yes
 mv "$RUN/$program.new" "$judged"
 touch "$RUN/changed"
+first="/apis/networking.k8s.io/v1/networkpolicies?watch=true&timeoutSeconds=30"
+[ "$urgent" ] || request "$first" -fN --max-time 32 -o /dev/full 2>/dev/null || :
 """
 RESTORE = "#!/bin/sh\n" + _API + _RESTORE
 
