@@ -181,7 +181,7 @@ bugfixes:
   - Cilium - ``move_endpoint`` and ``change_address`` left it with the old address. ``remove_node`` and
     ``change_address`` now refuse the node that ``k8sServiceHost`` names.
   - Upgrades and patches - they went on to the next node although the change had broken a node's pod network or
-    kube-proxy, because such a Node is Ready. It now stays cordoned, and counts as failed.
+    kube-proxy, because such a Node is Ready. It now stays cordoned, and counts as failed, also in later runs.
   - Cilium - without kube-proxy on Linux before 6.6, a reset cut the machine off the network. It now detaches Cilium's
     programs first, and needs ``tc`` on every kernel. ``drill_node_failure`` blocked SSH until its timer expired.
   - Cilium - restores brought back an old version or API address, and old addresses of pods and nodes. A working Cilium

@@ -183,7 +183,7 @@ from ..module_utils._kubeadm import (
     probe,
 )
 from ..module_utils._kubeadm.confirmation import require_confirmation
-from ..module_utils._network.load_balancer import kube_vip, kube_vip_copy
+from ..module_utils._network.load_balancer import kube_vip_copy
 
 if TYPE_CHECKING:
     from ..module_utils._core.node_model import Kubernetes
@@ -260,7 +260,7 @@ def _act(
     node, given = argspec.node(params["node"]), dict(params["credentials"])
     needed = dict(given.get("files") or {})
     pods = {path: needed.pop(path) for path in list(needed) if path.startswith(kube_vip_copy.STEM)}
-    manifests: component_files.Texts = dict(kube_vip_copy.completed(runner, pods, node.address))
+    manifests = dict(kube_vip_copy.completed(runner, pods, node.address))
     component_files.require(needed)
     phases = []
     if plan.RESET in [step.action for step in planned.steps]:
@@ -280,10 +280,7 @@ def _act(
         document = config.join_document(node, complete, params["role"] == "control_plane", params["extra"])
         if plan.keeps_etcd(observed, planned, known):
             document = act.without_etcd(runner, document)
-        phases += act.join(runner, document, params["role"])
-    # Not earlier: the container runtime would create a directory in the place of admin.conf.
-    if manifests and not kube_vip.find():
-        component_files.install(manifests)
+        phases += act.join(runner, document, params["role"], lambda: kube_vip_copy.install(manifests))
     joined = act.verify(runner, params["role"])
     act.remove_startup_flag()
     return {"phases": command.describe(phases), "kubernetes": joined}

@@ -161,6 +161,13 @@ options:
     type: bool
     default: false
     version_added: 2.0.0
+  report_offline:
+    description:
+      - With O(pod_network), wait only 30 seconds, and return the nodes that stay cordoned in RV(offline) instead of
+        failing. Check mode never fails for them.
+    type: bool
+    default: false
+    version_added: 2.0.0
   extended_resources:
     description: Whether to record and require extended resources. Turn it off for nodes that leave the cluster.
     type: bool
@@ -217,6 +224,11 @@ returned:
   returned: when nodes were drained
   type: dict
   version_added: 1.3.0
+offline:
+  description: What is wrong with the pod network or kube-proxy, for each node that stays cordoned because of it.
+  returned: with O(state=schedulable)
+  type: dict
+  version_added: 2.0.0
 control_plane:
   description: The control plane node that ran the module.
   returned: success
@@ -272,6 +284,7 @@ def main() -> None:
             "wait_for": {"type": "list", "elements": "dict", "options": CONDITION},
             "wait_timeout": {"type": "int", "default": 600},
             "pod_network": {"type": "bool", "default": False},
+            "report_offline": {"type": "bool", "default": False},
             "extended_resources": {"type": "bool", "default": True},
         },
         supports_check_mode=True,
@@ -453,6 +466,7 @@ def _schedulable(module: AnsibleModule, client: api.ApiClient, names: list[str])
     nodes = [read.node(client, name) for name in names if name not in broken]
     cordoned = [node.name for node in nodes if node.unschedulable and node.cordoned_by == params["reason"]]
     seconds = 0 if module.check_mode else params["wait_timeout"]
+    seconds = agents.RECHECK_SECONDS if params["report_offline"] else seconds
     offline = agents.wait(client, cordoned, seconds) if params["pod_network"] else {}
     nodes = [node for node in nodes if node.name not in offline]
     plans = {node.name: plan.uncordon(node, params["reason"]) for node in nodes}
@@ -464,14 +478,16 @@ def _schedulable(module: AnsibleModule, client: api.ApiClient, names: list[str])
             extended_guard.write(client, name, "")
     if broken:
         raise extended.error(broken.values(), "the run stops and does not uncordon")
-    if offline:
+    # Check mode has not made the change, which may repair the node.
+    if offline and not (params["report_offline"] or module.check_mode):
         raise KubeopsError(
             f"the pod network does not work on {some(list(offline))} after the change, so it stays cordoned",
             seen=some([line for lines in offline.values() for line in lines]),
             fix="find the cause with diagnose_cluster, repair it, then run again. If the change is not the cause and "
             f"you want to go on, first run: kubectl uncordon {' '.join(offline)}",
         )
-    return _joined(plans, before=tuple(Step("verify", name, "it offers its extended resources") for name in ended))
+    verified = tuple(Step("verify", name, "it offers its extended resources") for name in ended)
+    return {**_joined(plans, before=verified), "offline": offline}
 
 
 def _joined(plans: dict[str, Plan], before: tuple[Step, ...] = ()) -> dict[str, Any]:

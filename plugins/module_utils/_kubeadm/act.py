@@ -8,7 +8,7 @@ from __future__ import annotations
 import shutil
 import tempfile
 import threading
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
@@ -59,12 +59,12 @@ def init(runner: Runner, documents: Sequence[config.Document]) -> list[output.Ph
     return _kubeadm(runner, plan.INIT, "control_plane", documents)
 
 
-def join(runner: Runner, document: config.Document, role: str) -> list[output.Phase]:
-    """Run kubeadm join with this document."""
+def join(runner: Runner, document: config.Document, role: str, finish: Callable[[], None]) -> list[output.Phase]:
+    """Run kubeadm join with this document, then finish. The join counts as unfinished until both have ended."""
     if role != "control_plane" or Path(api.API_SERVER_MANIFEST).exists():
-        return _kubeadm(runner, plan.JOIN, role, [document])
+        return _kubeadm(runner, plan.JOIN, role, [document], finish)
     with clock.meanwhile(lambda stop: _end_bootstrap_back_off(runner, stop), kubelet_unit.TIMEOUT_SECONDS):
-        return _kubeadm(runner, plan.JOIN, role, [document])
+        return _kubeadm(runner, plan.JOIN, role, [document], finish)
 
 
 def _end_bootstrap_back_off(runner: Runner, stop: threading.Event) -> None:
@@ -138,12 +138,19 @@ def dry_run_init(runner: Runner, documents: Sequence[config.Document]) -> None:
         command.run(runner, argv, TIMEOUT_SECONDS, {dry_run.VARIABLE: scratch})
 
 
-def _kubeadm(runner: Runner, operation: str, role: str, documents: Sequence[config.Document]) -> list[output.Phase]:
+def _kubeadm(
+    runner: Runner,
+    operation: str,
+    role: str,
+    documents: Sequence[config.Document],
+    finish: Callable[[], None] = lambda: None,
+) -> list[output.Phase]:
     version = command.version(runner) if operation == plan.JOIN else ""
     with command.config_file(config.dump(documents), version) as path:
         command.validate(runner, path)
         journal.begin(operation, role)
         phases = command.run(runner, [operation, "--config", path], TIMEOUT_SECONDS)
+    finish()
     journal.end()
     return phases
 

@@ -27,6 +27,8 @@ NODES = "__registered_nodes"
 DOWN = "__plan_upgrade_down"
 # Its last check of the nodes, which has the workers that have died since.
 READINESS = "__rolling_update_readiness"
+# The workers that an earlier run has left cordoned, and whose pod network still does not work.
+OFFLINE = "__rolling_update_offline"
 # Its latest plan.
 PLAN = "plan_upgrade_result"
 # The result of cni_bridge on each existing node in add_nodes.

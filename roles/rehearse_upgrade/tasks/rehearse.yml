@@ -10,10 +10,7 @@
   ansible.builtin.include_role:
     name: kubeops.cluster.upgrade_cluster
     tasks_from: "{{ __rehearse_upgrade_tasks }}"
-  loop: [download, pull_images, remove_downloads]
-  when: >-
-    __rehearse_upgrade_tasks != 'pull_images'
-    or not (ansible_check_mode or kubeops_package_source | default('repository', true) == 'bundle')
+  loop: "{{ __rehearse_upgrade.downloads }}"
   loop_control:
     loop_var: __rehearse_upgrade_tasks
   vars:

@@ -66,8 +66,26 @@
         reason: upgrade_cluster
         state: schedulable
         pod_network: "{{ 'test_node' not in __rolling_update_stages }}"
+        report_offline: true
         wait_timeout: "{{ upgrade_cluster_wait_timeout }}"
       run_once: true
+      register: __rolling_update_uncordoned
+
+    - name: Count nodes that stay cordoned as failed
+      kubeops.cluster.role_plan:
+        function: upgrade/offline_nodes.py:tolerate
+        inputs:
+          run: "{{ __rolling_update_run }}"
+          uncordoned: "{{ __rolling_update_uncordoned }}"
+          trial: "{{ __rolling_update_trial | bool }}"
+      run_once: true
+      register: __rolling_update_offline
+
+    - name: Go on without such workers, unless the plan changes them
+      ansible.builtin.fail:
+        msg: "{{ __rolling_update_offline.left_out[inventory_hostname] }}"
+      any_errors_fatal: false
+      when: inventory_hostname in __rolling_update_offline.left_out | default({})
 
     - name: Stop the measurement of an interrupted run
       kubeops.cluster.api_probe:
@@ -134,7 +152,7 @@
       ansible.builtin.set_fact:
         __rolling_update_result: "{{ 'succeeded' if __migrate_cluster_outcome.finishes | default(true) else 'paused' }}"
       run_once: true
-      when: __rolling_update_done.all | default(true)
+      when: __rolling_update_done.all | default(not __rolling_update_offline.hosts | default([]))
   always:
     - name: Release the cluster lock
       kubeops.cluster.node_step:

@@ -41,6 +41,19 @@ def test_batches_keep_their_order_and_other_hosts_run_no_task_for_them(tmp_path:
 
 
 @FULL_ONLY
+def test_a_later_run_goes_on_without_a_worker_that_stays_cordoned(tmp_path: Path) -> None:
+    facts = {"ansible_facts": {"kubeops_upgrade": {**FACTS["ansible_facts"]["kubeops_upgrade"], "runtime": {}}}}
+    answers = planned(upgrade_plan=of_workers([["w2"]], PATCH_HOP), upgrade_node_facts=facts)
+    answers.update(patch_facts={"packages": [], "reboot": []}, node_drain={"offline": {"w1": ["no pod"]}})
+    stage = Rehearsal(tmp_path, {"control_plane": ["cp1"], "workers": ["w1", "w2"]}, answers=answers)
+    run = stage.run([role("patch_nodes")], upgrade_cluster_max_fail=1)
+    assert run.returncode != 0 and "w1 stays cordoned" in run.stdout, run.stdout
+    assert [call.host for call in stage.calls if call.module == "kubelet_upgrade"] == ["w2"], run.stdout
+    locks = [index for index, call in enumerate(stage.calls) if call.asked.get("state") == "released"]
+    assert locks == [len(stage.calls) - 1], stage.calls
+
+
+@FULL_ONLY
 def test_an_upgrade_never_connects_to_a_worker_that_is_down(tmp_path: Path) -> None:
     answers = planned(upgrade_plan=of_workers([["w2"]], HOP), upgrade_node_facts=FACTS)
     answers["upgrade_cluster_facts"].update(down=["w1"], not_ready=["w1"])

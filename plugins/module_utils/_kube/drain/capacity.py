@@ -99,7 +99,7 @@ class _Places:
         terms = spec.get("affinity", {}).get("nodeAffinity", {}).get(REQUIRED, {}).get("nodeSelectorTerms", ())
         rules = ({**domains, **spec.get("nodeSelector", {})}, terms, spec.get("tolerations", ()))
         if repr(rules) not in self._admitting:
-            self._admitting[repr(rules)] = frozenset(_name(node) for node in self._open if _admits(node, *rules))
+            self._admitting[repr(rules)] = frozenset(_name(node) for node in self._open if admits(node, *rules))
         names = self._admitting[repr(rules)]
         for claim in pod.claims:
             names &= self._volumes.get(f"{pod.namespace}/{claim}", names)
@@ -123,7 +123,8 @@ def _is_open(node: model.Node) -> bool:
     return node.ready and (not node.unschedulable or node.cordoned_by == "upgrade_cluster")
 
 
-def _admits(node: Item, labels: Mapping[str, str], terms: Sequence[Item], tolerations: Sequence[Item]) -> bool:
+def admits(node: Item, labels: Mapping[str, str], terms: Sequence[Item], tolerations: Sequence[Item]) -> bool:
+    """Whether a pod with this node selector, node affinity and tolerations may run on the node, cordoned or not."""
     taints = [taint for taint in node.get("spec", {}).get("taints", ()) if taint["effect"] in model.REPELLING_EFFECTS]
     return (
         model.selected({"matchLabels": labels}, _labels(node))

@@ -69,6 +69,16 @@ def completed(runner: Runner, manifests: Mapping[str, str], address: str) -> Ite
         yield path, json.dumps(pod, indent=2) + "\n"
 
 
+def install(manifests: Mapping[str, str]) -> None:
+    """Write the result of completed, unless the node has a kube-vip.
+
+    Only after kubeadm: the container runtime would create a directory in the place of admin.conf.
+    """
+    for path, text in manifests.items():
+        if not (kube_vip.find() or Path(path).exists()):
+            files.write_atomic(path, text, mode=0o600)
+
+
 def _literals(pod: Any) -> list[dict[str, Any]]:
     containers = pod["spec"]["containers"]
     return [variable for container in containers for variable in container.get("env") or () if variable.get("value")]

@@ -55,10 +55,10 @@ def readiness(
 
     batch: the hosts that come next, if any. all_or_none: what comes next was planned for all nodes.
     """
-    if "gate.nodes" in skipped(host):
-        return {"dead": []}
     earlier = host.get(observed.READINESS) or {}
     dead, broken, begun = observed.dead(host.variables), failed(host, run), earlier.get("begun") or ()
+    if "gate.nodes" in skipped(host):
+        return {"dead": [], "begun": unique(begun, batch)}
 
     def look(without: Sequence[str], timeout: int = 0) -> Result:
         options = {"nodes": [node for node, name in run["hosts"].items() if name not in without], "timeout": timeout}

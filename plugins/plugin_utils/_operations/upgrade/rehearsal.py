@@ -21,13 +21,17 @@ PATCHES = f"{paths.STATE}/rehearsal"
 
 
 class Chosen(TypedDict):
-    """The control plane node of the rehearsal, and the paths of its binaries and patches."""
+    """The control plane node of the rehearsal, and the paths of its binaries and patches.
+
+    downloads: the task files of the role upgrade_cluster that fetch the new version.
+    """
 
     host: str
     version: str
     kubeadm: str
     patches: str
     directory: str
+    downloads: list[str]
 
 
 def chosen(host: Host) -> Chosen:
@@ -40,12 +44,15 @@ def chosen(host: Host) -> Chosen:
             rule="preinstalled",
         )
     version = str(host["kubeops_version"]).removeprefix("v")
+    # A bundle brings its images. In check mode, there is no kubeadm to list them.
+    pulls = host["kubeops_package_source"] != "bundle" and not host["ansible_check_mode"]
     return {
         "host": next(name for name in host.group("control_plane") if name in host["ansible_play_hosts"]),
         "version": version,
         "kubeadm": f"{paths.RELEASES}/v{version}/kubeadm",
         "patches": patches_directory(_patches(host)),
         "directory": PATCHES,
+        "downloads": ["download", *(["pull_images"] if pulls else []), "remove_downloads"],
     }
 
 

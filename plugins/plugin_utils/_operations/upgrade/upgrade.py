@@ -318,6 +318,12 @@ def refuse_broken(host: Host, run: Participants, readiness: Result, batch: Seque
     not_ready = readiness.get("not_ready") or {}
     broken = [*failed(host, run), *(run["hosts"][name] for name in not_ready)]
     most = may_fail(host, batch)
+    # Workers that failed in an earlier run count too, but stop neither the first step nor the batch after the canary.
+    earlier = (host.get(observed.OFFLINE) or {}).get("hosts") or ()
+    earlier = [name for name in earlier if name not in readiness.get("begun", ())]
+    if earlier and not host.get("__rolling_update_index") and len({*broken} - {*earlier}) <= most:
+        most = int(host["upgrade_cluster_max_fail"])
+    broken = unique(broken, earlier)
     if len(broken) > most or any(name in host.group(CONTROL_PLANE) for name in broken):
         seen = f" {json.dumps(not_ready)}" if not_ready else ""
         raise KubeopsError(

@@ -7,7 +7,7 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError, Refusal
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube.drain import model, predict
 from ansible_collections.kubeops.cluster.plugins.modules import node_drain
 
@@ -52,3 +52,26 @@ def test_settled_fails_for_degraded_storage_and_only_warns_in_check_mode() -> No
     module.check_mode = False
     with pytest.raises(Refusal, match="degraded"):
         node_drain._settled(module, client)
+
+
+@pytest.mark.parametrize(
+    ("report", "check_mode", "seconds", "fails"),
+    [(False, False, 600, True), (False, True, 0, False), (True, False, 30, False), (True, True, 30, False)],
+)
+def test_a_node_without_its_pod_network_stays_cordoned(
+    monkeypatch: pytest.MonkeyPatch, report: bool, check_mode: bool, seconds: int, fails: bool
+) -> None:
+    waits: list[float] = []
+    uncordoned: list[str] = []
+    monkeypatch.setattr(node_drain.read, "node", lambda _, name: model.Node(name, unschedulable=True, cordoned_by="us"))
+    monkeypatch.setattr(node_drain.agents, "wait", lambda *given: waits.append(given[2]) or {"w2": ["no pod"]})
+    monkeypatch.setattr(node_drain.act, "uncordon", lambda _client, name: uncordoned.append(name))
+    options = {"reason": "us", "extended_resources": False, "wait_timeout": 600, "pod_network": True}
+    module: Any = SimpleNamespace(params={**options, "report_offline": report}, check_mode=check_mode)
+    client: Any = None
+    if fails:
+        with pytest.raises(KubeopsError, match="does not work on w2"):
+            node_drain._schedulable(module, client, ["w1", "w2"])
+    else:
+        assert node_drain._schedulable(module, client, ["w1", "w2"])["offline"] == {"w2": ["no pod"]}
+    assert (waits, uncordoned) == ([seconds], [] if check_mode else ["w1"])

@@ -66,5 +66,18 @@ def test_the_kubelet_restarts_once_if_it_lacks_a_certificate_when_its_api_server
     monkeypatch.setattr(act.clock, "meanwhile", lambda watcher, _: nullcontext(watcher(SimpleNamespace(wait=wait))))
     monkeypatch.setattr(act, "_kubeadm", lambda *_: [])
     wait(0)
-    assert act.join(cast(Any, None), {}, role) == []
+    assert act.join(cast(Any, None), {}, role, lambda: None) == []
     assert restarts == restarted_at
+
+
+@pytest.mark.parametrize("role", ["control_plane", "worker"])
+def test_a_join_is_unfinished_until_its_last_file_is_written(monkeypatch: pytest.MonkeyPatch, role: str) -> None:
+    done: list[str] = []
+    monkeypatch.setattr(act.command, "version", lambda _runner: "")
+    monkeypatch.setattr(act.command, "config_file", lambda *_given: nullcontext(""))
+    monkeypatch.setattr(act.command, "validate", lambda *_given: None)
+    monkeypatch.setattr(act.command, "run", lambda *_given: done.append("kubeadm"))
+    monkeypatch.setattr(act.journal, "begin", lambda *_given: done.append("begin"))
+    monkeypatch.setattr(act.journal, "end", lambda: done.append("end"))
+    act.join(cast(Any, None), {}, role, lambda: done.append("kube-vip"))
+    assert done == ["begin", "kubeadm", "kube-vip", "end"]

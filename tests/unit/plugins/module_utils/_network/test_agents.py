@@ -32,5 +32,40 @@ def item(name, ready, age, owner="", kind="DaemonSet"):
     ],
 )
 def test_problems(node, pod, problem):
-    found = list(agents.problems(item("w1", *node), [item("agent", *pod)], NOW))
+    found = list(agents.problems(item("w1", *node), [item("agent", *pod)], [], NOW))
     assert found == ([f"pod kube-system/agent on w1: {problem}"] if problem else [])
+
+
+GPU, PRESSURE = ({"key": key, "effect": "NoSchedule"} for key in ("gpu", "node.kubernetes.io/disk-pressure"))
+WINDOWS = {"nodeSelectorTerms": [{"matchExpressions": [{"key": "os", "operator": "In", "values": ["windows"]}]}]}
+
+
+@pytest.mark.parametrize(
+    ("name", "spec", "taints", "pod", "missing"),
+    [
+        pytest.param("cilium", {}, [], {}, False, id="it has its pod"),
+        pytest.param("cilium", {"nodeSelector": {"os": "linux"}}, [], None, True, id="no pod"),
+        pytest.param("kube-proxy", {}, [], {}, True, id="only the pod of another agent"),
+        pytest.param("cilium", {}, [], {"deletionTimestamp": "2027-01-01T00:00:00Z"}, True, id="terminating"),
+        pytest.param("node-exporter", {}, [], None, False, id="not an agent"),
+        pytest.param("cilium", {"nodeSelector": {"os": "windows"}}, [], None, False, id="selector"),
+        pytest.param(
+            "cilium",
+            {"affinity": {"nodeAffinity": {agents.capacity.REQUIRED: WINDOWS}}},
+            [],
+            None,
+            False,
+            id="affinity",
+        ),
+        pytest.param("cilium", {}, [GPU], None, False, id="taint"),
+        pytest.param("cilium", {"tolerations": [{"operator": "Exists"}]}, [GPU], None, True, id="tolerated taint"),
+        pytest.param("cilium", {}, [PRESSURE], None, True, id="the controller adds the toleration"),
+    ],
+)
+def test_a_missing_pod(name, spec, taints, pod, missing):
+    node, agent = {**item("w1", True, 60), "spec": {"taints": taints}}, item("agent", True, 60, "cilium")
+    node["metadata"]["labels"] = {"os": "linux"}
+    agent["metadata"].update(pod or {})
+    daemon_set = {"metadata": {"name": name, "namespace": "kube-system"}, "spec": {"template": {"spec": spec}}}
+    found = list(agents.problems(node, [] if pod is None else [agent], [daemon_set], NOW))
+    assert found == ([f"DaemonSet kube-system/{name} has no pod on w1"] if missing else [])

@@ -68,3 +68,10 @@ def test_a_kube_vip_for_services_is_not_copied(copy: Copy) -> None:
 def test_what_the_node_lacks_is_refused(copy: Copy, old: str, new: str) -> None:
     with pytest.raises(Refusal, match=new):
         copy(ARP.replace(old, new))
+
+
+@pytest.mark.parametrize("own", [False, True])
+def test_install_keeps_the_nodes_own_kube_vip(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, own: bool) -> None:
+    monkeypatch.setattr(kube_vip, "find", lambda: own)
+    kube_vip_copy.install({str(tmp_path / "kube-vip.yaml"): ARP})
+    assert [path.read_text() for path in tmp_path.glob("*")] == ([] if own else [ARP])

@@ -109,7 +109,8 @@ def test_a_worker_that_may_fail_is_waited_for_once() -> None:
 
 
 def test_a_gate_that_is_switched_off_does_not_ask_again() -> None:
-    assert checked(Cluster("cp2", "cp2"), plan_upgrade_result=planned(skipped="gate.nodes")) == ({"dead": []}, "")
+    found = checked(Cluster("cp2", "cp2"), plan_upgrade_result=planned(skipped="gate.nodes"))
+    assert found == ({"dead": [], "begun": ["w1", "w2", "w3"]}, "")
 
 
 def test_a_dead_worker_counts_as_unavailable() -> None:

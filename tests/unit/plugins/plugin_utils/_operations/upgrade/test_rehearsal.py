@@ -40,6 +40,15 @@ def test_the_first_control_plane_that_answers() -> None:
         rehearsal.chosen(host(kubeops_package_source="preinstalled"))
 
 
+@pytest.mark.parametrize(
+    ("source", "check_mode", "between"),
+    [("repository", False, ["pull_images"]), ("repository", True, []), ("bundle", False, [])],
+)
+def test_when_images_are_pulled(source: str, check_mode: bool, between: list[str]) -> None:
+    chosen = rehearsal.chosen(host(kubeops_package_source=source, ansible_check_mode=check_mode))
+    assert chosen["downloads"] == ["download", *between, "remove_downloads"]
+
+
 def test_patches_do_not_replace_those_of_the_control_plane(tmp_path: Any) -> None:
     (tmp_path / "kube-apiserver.yaml").write_text("spec: {}\n")
     given = host(kubeops_patches=str(tmp_path))
