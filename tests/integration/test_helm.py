@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import base64
 import json
+import shlex
 import shutil
 import subprocess
 import sys
@@ -16,11 +17,15 @@ from typing import Any
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.plan import Plan
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Programs, Runner
+from ansible_collections.kubeops.cluster.plugins.module_utils._kube.apply.kubectl import Kubectl
+from ansible_collections.kubeops.cluster.plugins.module_utils._modules import kube_apply
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.charts import chart, deploy, source
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.remedy import patch_call
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import relay
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.api_session import Session
 
-from tests import api_server, helm_chart
+from tests import api_server, bare_cluster, helm_chart
 from tests.e2e.cluster import FULL_ONLY
 from tests.image_registry import Images, Registry
 from tests.package_repository import Certificate, Handler, served
@@ -114,6 +119,39 @@ def test_people_can_go_on_using_helm(session: Session, archives: dict[str, Path]
         ensure(session, "shared", helm_chart.directory(tmp_path, name="other"))
     ensure(session, "shared", new)
     assert not ensure(session, "shared", new).changed
+
+
+@FULL_ONLY
+@pytest.mark.parametrize("tool", ["helm", "kubectl"])
+@pytest.mark.parametrize(
+    ("by_hand_too", "conflicts"), [({}, False), ({"other": "x"}, False), ({"edition": "x"}, True)], ids=str
+)
+def test_a_printed_patch_causes_no_conflict(
+    session: Session, archives: dict[str, Path], tool: str, by_hand_too: dict[str, str], conflicts: bool
+) -> None:
+    bare_cluster.require_helm_4()
+    name, config = "-".join((tool, *by_hand_too)), str(session.kubeconfig())
+    ensure(session, "namespace", archives["1.0.0"])
+
+    def apply(replicas: int) -> None:
+        if tool == "helm":
+            ensure(session, name, archives["1.0.0"], replicas=replicas)
+            return
+        item = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, "namespace": "apps"}}
+        wanted = {**item, "data": {"edition": "1.0.0", "replicas": str(replicas)}}
+        kube_apply.ensure(Kubectl(Runner(Programs()), config), [wanted], check_mode=False)
+
+    apply(1)
+    printed = patch_call(f"configmap/{name}", {"data": {"replicas": "2"}}, "apps")
+    edit = ["-n", "apps", "patch", f"configmap/{name}", "-p", json.dumps({"data": by_hand_too})]
+    for arguments in (shlex.split(printed), edit):
+        subprocess.run(["kubectl", f"--kubeconfig={config}", *arguments], check=True)
+    if conflicts:
+        with pytest.raises(KubeopsError, match="kubectl-patch"):
+            apply(3)
+    else:
+        apply(3)
+    assert {"replicas": "2" if conflicts else "3", **by_hand_too}.items() <= (data(session, name) or {}).items()
 
 
 def test_an_interrupted_run_is_completed(session: Session, archives: dict[str, Path]) -> None:

@@ -30,6 +30,9 @@ STRATEGIC_PATCH = "application/strategic-merge-patch+json"
 MERGE_PATCH = "application/merge-patch+json"
 # For changes to kubeadm's add-ons. Those of any other field manager count as manual changes before an upgrade.
 AS_KUBEADM = "?fieldManager=kubeadm"
+# The field manager of the patches that the diagnosis prints. Manifests and charts overwrite its fields. With their own
+# name, a patch would still conflict (BuildManagerIdentifier in k8s.io/apimachinery's pkg/util/managedfields/internal).
+FIX_MANAGER = "kubeops-diagnosis"
 NOT_FOUND = 404
 CONFLICT = 409
 GONE = 410

@@ -52,6 +52,10 @@ class Session:
                 raise KubeopsError("the API server is unreachable", error.seen) from error
             raise
 
+    def patch(self, path: str, body: Mapping[str, Any]) -> None:
+        """Send a merge patch."""
+        self._client.patch(path, body, api.MERGE_PATCH)
+
     def items(self, path: str, fields: tuple[str, ...] = ()) -> list[dict[str, Any]]:
         """Return the objects of a list. fields: what to keep of each."""
         return self._client.items(path, fields)

@@ -12,11 +12,12 @@ Server-side apply: https://kubernetes.io/docs/reference/using-api/server-side-ap
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from ..._core import clock
 from ..._core.errors import KubeopsError, LastingError, Refusal
 from ..._core.runner import Runner
+from ..api import FIX_MANAGER
 from .objects import Key, Object, as_list, custom_kinds, from_answer, key, prerequisites
 
 # kubectl's errors when an API server has just started or etcd is busy. All calls here are safe to retry.
@@ -79,6 +80,8 @@ class Kubectl:
         except KubeopsError as error:
             if "conflict" not in error.seen:
                 raise
+            if not self.force_conflicts and self._conflicts_only_with_fixes(wanted):
+                return replace(self, force_conflicts=True)._apply(wanted, *options)
             raise Refusal(
                 "other field managers own fields that the manifest sets differently",
                 seen=error.seen,
@@ -87,6 +90,25 @@ class Kubectl:
                 rule="apply.conflict",
             ) from error
         return from_answer(answer)
+
+    def _conflicts_only_with_fixes(self, items: list[Object]) -> bool:
+        """Whether a forced apply would take no field from anyone but FIX_MANAGER."""
+        live = self.live(items, managed_fields=True)
+        entries = (entry for item in live.values() for entry in item["metadata"].get("managedFields", ()))
+        if not any(entry.get("manager") == FIX_MANAGER for entry in entries):
+            return False
+        existing = [item for item in items if key(item) in live]
+        forced = replace(self, force_conflicts=True)._apply(existing, "--dry-run=server", "--show-managed-fields")
+        return all(self._of_others(live[name]) == self._of_others(item) for name, item in forced.items())
+
+    def _of_others(self, item: Object) -> list[Object]:
+        """The entries of managedFields, except those of the status, which may change at any time."""
+        own = ((self.field_manager, "Apply"), (FIX_MANAGER, "Update"))
+        return [
+            entry
+            for entry in item["metadata"].get("managedFields", ())
+            if (entry.get("manager"), entry.get("operation")) not in own and entry.get("subresource") != "status"
+        ]
 
     def _run(self, verb: str, *options: str, stdin: Iterable[Object]) -> str:
         connection = [f"--kubeconfig={self.kubeconfig}", f"--request-timeout={self.timeout}s"]

@@ -13,7 +13,7 @@ from typing import Any
 from ....module_utils._core.errors import KubeopsError
 from ....module_utils._core.plan import Plan, Step, named_diff
 from ....module_utils._kube import api_object, argo_cd
-from ....module_utils._kube.api import METADATA, object_path
+from ....module_utils._kube.api import FIX_MANAGER, METADATA, object_path
 from ....module_utils._kube.apply.objects import Object, key
 from ..._run import api_session
 from ..._run.api_session import Session
@@ -132,7 +132,7 @@ class Deployment:
         release.refuse_unsafe(chart, package, live)
         before = helm.objects(self._chart, live.manifest)
         reason = release.difference(chart, package, live)
-        missing = [] if reason else [item for item, metadata in self._in_cluster(before) if metadata is None]
+        missing = [] if reason else [item for item, __, found in self._in_cluster(before) if found is None]
         if not reason and not missing and (live.ours or self._options.trusts_others):
             return Plan()
         self._refuse_argo_cd(before)
@@ -165,10 +165,10 @@ class Deployment:
         )
 
     def _refuse_argo_cd(self, objects: list[Object]) -> None:
-        argo_cd.refuse([str(key(item)) for item, metadata in self._in_cluster(objects) if argo_cd.manages(metadata)])
+        argo_cd.refuse([str(key(item)) for item, __, found in self._in_cluster(objects) if argo_cd.manages(found)])
 
-    def _in_cluster(self, objects: list[Object]) -> Iterator[tuple[Object, Object | None]]:
-        """Each object with its live metadata; None if it does not exist."""
+    def _in_cluster(self, objects: list[Object]) -> Iterator[tuple[Object, str, Object | None]]:
+        """Each object with its path and its live metadata; None if it does not exist."""
         served: dict[str, Mapping[str, Any]] = {}
         for item in (candidate for candidate in objects if candidate["kind"] not in TRANSIENT):
             version = item["apiVersion"]
@@ -178,11 +178,19 @@ class Deployment:
                 served[version] = {entry["kind"]: entry for entry in listed if "/" not in entry["name"]}
             resource = served[version].get(item["kind"])
             if resource is None:
-                yield item, None
+                yield item, "", None
                 continue
             namespace = (item["metadata"].get("namespace") or self._chart.namespace) if resource["namespaced"] else ""
             path = object_path(resource["name"], key(item).name, namespace, group)
-            yield item, self._session.request(path, accept=METADATA_OR_ALL.format(""))
+            yield item, path, self._session.request(path, accept=METADATA_OR_ALL.format(""))
+
+    def _disown_fixes(self, objects: list[Object]) -> None:
+        """A field without a manager causes no conflict. helm could only force those of all managers at once."""
+        for __, path, found in self._in_cluster(objects):
+            entries = found["metadata"].get("managedFields", []) if found else []
+            others = [entry for entry in entries if entry.get("manager") != FIX_MANAGER]
+            if others != entries:
+                self._session.patch(path, {"metadata": {"managedFields": others}})
 
     def _act(self, package: Package | None) -> None:
         if package is None:
@@ -193,6 +201,7 @@ class Deployment:
             # An interrupted run left this record, and helm refuses to continue. The objects stay, and are reused.
             revision = self._live.revision
             self._session.request(self._record(revision), "DELETE")
+        self._disown_fixes(helm.objects(self._chart, self._live.manifest) if self._live else [])
         self._helm.upgrade(package, release.labels(package, revision), self._options.wait)
         after = self._observe()
         left = release.difference(self._chart, package, after) if after else "the release does not exist"

@@ -8,11 +8,12 @@ from __future__ import annotations
 import json
 import re
 import shlex
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
 from ....module_utils._kube import argo_cd
+from ....module_utils._kube.api import FIX_MANAGER
 from ..commands import Commands
 
 PLAYBOOK, MODULE, SHELL, KUBECTL = "playbook", "module", "shell", "kubectl"
@@ -133,6 +134,12 @@ def inspect(script: str, on: Sequence[str] = ()) -> Command:
 def kubectl(*calls: str) -> Command:
     """Calls of kubectl that repair."""
     return Command(KUBECTL, calls)
+
+
+def patch_call(target: str, patch: Mapping[str, Any], namespace: str = "") -> str:
+    """A call of kubectl with a strategic merge patch, which a later manifest or chart may overwrite."""
+    where = f"-n {namespace} " if namespace else ""
+    return f"{where}patch {target} --field-manager={FIX_MANAGER} -p {shlex.quote(json.dumps(patch))}"
 
 
 def query(*calls: str) -> Command:

@@ -5,14 +5,13 @@
 
 from __future__ import annotations
 
-import json
 import shlex
 from collections.abc import Callable, Iterator, Sequence
 
 from ....module_utils._core import paths
 from ....module_utils._health.diagnosis.parts import Backend, Webhook
 from .model import CLUSTER, LIKELY, Cause, Evidence, Row
-from .remedy import Command, Fix, kubectl, query
+from .remedy import Command, Fix, kubectl, patch_call, query
 
 
 def webhooks(seen: Evidence) -> Iterator[Cause]:
@@ -60,16 +59,12 @@ def _resources(hooks: Sequence[Webhook]) -> str:
 
 
 def scale_up(backend: Backend) -> Fix | None:
-    """Starts the workload behind a Service; None unless it was scaled to zero."""
+    """Starts the workload behind a Service; None unless it was scaled to zero. kubectl scale has no --field-manager."""
     if not backend.get("stopped"):
         return None
-    scale = f"-n {backend['name'].partition('/')[0]} scale {backend['stopped']} --replicas="
-    return Fix(
-        f"scale {backend['stopped']} up again",
-        kubectl(f"{scale}1"),
-        risk="someone may have stopped it on purpose",
-        undo=kubectl(f"{scale}0"),
-    )
+    workload, namespace = backend["stopped"], backend["name"].partition("/")[0]
+    start, stop = (kubectl(patch_call(workload, {"spec": {"replicas": count}}, namespace)) for count in (1, 0))
+    return Fix(f"scale {workload} up again", start, risk="someone may have stopped it on purpose", undo=stop)
 
 
 def _bypass(hooks: Sequence[Webhook]) -> Fix:
@@ -90,7 +85,7 @@ def _patched(hooks: Sequence[Webhook], settings: Callable[[Webhook], tuple[str, 
         policy, seconds = settings(hook)
         entry = {"name": hook["name"], "failurePolicy": policy, "timeoutSeconds": seconds}
         patches.setdefault(f"{hook['kind']} {hook['configuration']}", []).append(entry)
-    return kubectl(*(f"patch {name} -p {shlex.quote(json.dumps({'webhooks': own}))}" for name, own in patches.items()))
+    return kubectl(*(patch_call(name, {"webhooks": own}) for name, own in patches.items()))
 
 
 def aggregated_apis(seen: Evidence) -> Iterator[Cause]:

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 import re
-import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
@@ -29,7 +28,7 @@ from .....module_utils._health.diagnosis.model import Peer, SystemPod
 from .....module_utils._kubeadm import logs
 from ..effects import CILIUM_AGENT, CILIUM_WAITING
 from ..model import ENDPOINT, LIKELY, Cause, Evidence, Node, quote_peer, quote_pod
-from ..remedy import FIREWALL, Fix, container_log, kubectl, query
+from ..remedy import FIREWALL, Fix, container_log, kubectl, patch_call, query
 
 IN_SYSTEM = f"-n {NAMESPACE}"
 SETTINGS = query(f"{IN_SYSTEM} get configmap/{CONFIG_MAP} -o yaml", f"{IN_SYSTEM} get ciliumnodeconfigs -o yaml")
@@ -147,7 +146,7 @@ def _pointed_to(address: str, port: int, workloads: Mapping[str, ApiAddress]) ->
     def patches(variables: Sequence[Mapping[str, Any]]) -> Iterator[str]:
         for workload, containers in same.items():
             spec = {part: [{"name": name, "env": variables} for name in names] for part, names in containers.items()}
-            yield _patch(workload, {"spec": {"template": {"spec": spec}}}, "strategic")
+            yield patch_call(workload, {"spec": {"template": {"spec": spec}}}, NAMESPACE)
 
     return Fix(
         f"point it to the control plane endpoint {bracket(address)}:{port}, which this node reaches. Then correct "
@@ -156,10 +155,6 @@ def _pointed_to(address: str, port: int, workloads: Mapping[str, ApiAddress]) ->
         risk="agents that still run with another address restart too",
         undo=kubectl(*patches(restored)),
     )
-
-
-def _patch(target: str, patch: Mapping[str, Any], kind: str = "merge") -> str:
-    return f"{IN_SYSTEM} patch {target} --type {kind} -p {shlex.quote(json.dumps(patch))}"
 
 
 def _bad_setting(seen: Evidence, node: Node, pod: SystemPod) -> Cause | None:
@@ -236,7 +231,7 @@ def _taken_back(settings: Sequence[Setting]) -> Fix:
     def patches(undo: bool) -> Iterator[str]:
         for setting in settings:
             data = {setting["key"]: setting["value"] if undo else setting["before"]}
-            yield _patch(f"configmap/{CONFIG_MAP}", {"data": data})
+            yield patch_call(f"configmap/{CONFIG_MAP}", {"data": data}, NAMESPACE)
 
     text = "take the change back, and restart the agents that fail"
     if any(setting["origin"].startswith("revision") for setting in settings):

@@ -5,9 +5,7 @@
 
 from __future__ import annotations
 
-import json
 import re
-import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
@@ -17,7 +15,7 @@ from .....module_utils._health.diagnosis.workloads import OS_LABEL
 from .....module_utils._operations.migration.network_model import CILIUM, LABEL
 from .. import rules_job
 from ..model import CLUSTER, LIKELY, Cause
-from ..remedy import CREATE_CLUSTER, Command, Fix, kubectl, playbook, query
+from ..remedy import CREATE_CLUSTER, Command, Fix, kubectl, patch_call, playbook, query
 from ..rules_pods import AGENTS, PROXY
 from .scene import ANY, FLANNEL, Scene, configuration
 
@@ -118,5 +116,4 @@ def _excluded(scene: Scene, workload: Workload, workloads: Sequence[Workload]) -
 
 
 def _patch(workload: Workload, **spec: object) -> str:
-    patch = json.dumps({"spec": {"template": {"spec": spec}}})
-    return f"-n {workload['namespace']} patch daemonset {workload['name']} -p {shlex.quote(patch)}"
+    return patch_call(f"daemonset {workload['name']}", {"spec": {"template": {"spec": spec}}}, workload["namespace"])

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import re
 from typing import Any
 
 import pytest
@@ -116,7 +117,7 @@ def test_an_api_address_that_works_on_another_node_stays() -> None:
 def test_leaked_addresses_a_policy_and_a_stopped_operator_each_get_a_command() -> None:
     addresses, policy, operator = causes(recorded("three-faults"))
     assert "delete pod cilium-lxnq5" in command(addresses)
-    assert "scale deployment/cilium-operator --replicas=1" in command(operator)
+    assert re.search(r"patch deployment/cilium-operator --field-manager=kubeops-diagnosis.*: 1", command(operator))
     exception = json.loads(command(policy).split("'")[1])
     assert [spec["enableDefaultDeny"] for spec in exception["specs"]] == [{"ingress": False, "egress": False}] * 3
     assert "default-deny blocks DNS" in policy["what"] and "delete" not in command(policy)
