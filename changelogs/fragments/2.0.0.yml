@@ -186,8 +186,10 @@ bugfixes:
     programs first, and needs ``tc`` on every kernel. ``drill_node_failure`` blocked SSH until its timer expired.
   - Cilium - restores brought back an old version or API address, and old addresses of pods and nodes. A working Cilium
     now stays, and a snapshot's version that exits on the nodes' kernel is refused.
-  - Cilium - firewall rules and the port check ignored ``tunnelPort``. The test with pods failed if a policy admitted
-    only pods to CoreDNS.
+  - Cilium - firewall rules, the port check and the diagnosis ignored ``tunnelPort``. A cluster now keeps its port. The
+    test with pods failed if a policy admitted only pods to CoreDNS.
+  - Diagnosis - after a printed ``kubectl patch`` or ``kubectl scale``, the next change of the pod network or an add-on
+    could fail with a server-side apply conflict.
   - Diagnosis - it blamed healthy nodes for the routes and rules of VPNs and Docker, for nftables rules, and for
     dual-stack flannel. It missed lost IPv6 routes to pods, and gave wrong advice for a Node with a shared NAT address.
   - Diagnosis - a command that removes or weakens something is printed only with proof. None deletes a firewall rule, a

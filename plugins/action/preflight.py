@@ -176,7 +176,8 @@ class ActionModule(OnceForAllHosts):
             alone = inventory.group(LEFT_ALONE)
             result["without_role"] = [host for hosts in strays.values() for host in hosts if host not in alone]
             if not errors_left(found, options["ignore"]):
-                result["targets"] = {host: targets(inventory, host) for host in inventory.hosts}
+                port = observed.live(variables).get("cilium_port")
+                result["targets"] = {host: targets(inventory, host, port) for host in inventory.hosts}
                 result["host_networks"] = host_networks(
                     ip for host in inventory.hosts for ip in inventory.node_ips(host)
                 )

@@ -59,7 +59,7 @@ def with_cilium(**values: object) -> dict[str, Any]:
 def choose(cluster: Cluster, plugin: str) -> None:
     """Edit the inventory."""
     cluster.extra_vars.pop("kubeops_cilium", None)
-    cluster.extra_vars.update(with_cilium(tunnelPort=8473) if plugin == "cilium" else {"kubeops_cni": plugin})
+    cluster.extra_vars.update(with_cilium() if plugin == "cilium" else {"kubeops_cni": plugin})
 
 
 def started(cluster: Cluster) -> Cluster:
@@ -143,7 +143,7 @@ def test_refusals(cluster: Cluster) -> None:
     """migrate_cluster runs in check mode, so that a missing refusal does not ruin the cluster."""
     starting_from(cluster, "flannel")
     load.apply(cluster, deployment("guarded"), POLICY)
-    refused = run(cluster, "--check", **with_cilium(routingMode="native"))
+    refused = run(cluster, "--check", **with_cilium(routingMode="native", tunnelPort=8472))
     problems = [
         problem
         for reason in ("set tunnelPort: 8473", "routingMode: native", r"policy_enforcement.*default/only-traffic")
@@ -174,8 +174,11 @@ def test_to_cilium_is_killed_in_each_phase(cluster: Cluster) -> None:
     with migration.verified(cluster, "flannel to Cilium") as problems:
         choose(cluster, "cilium")
         cluster.extra_vars.update(CONSENT)
+        if not changed_nodes(cluster) and "UDP port 8473" not in said(succeeds(cluster, "--check")):
+            problems.append("the plan does not name the tunnel's port")
         problems.extend(killed_and_finished(cluster, NETWORK_TASKS))
         problems.extend(unenforced(cluster) + node_port_problems(cluster))
+    assert "dstport 8473" in cluster.sh("w1", "ip -details link show cilium_vxlan")
     controller = re.compile(r"kubeops-network-policies|KUBE-(ROUTER|NWPLCY|POD-FW)")
     assert not [
         node for node in cluster.nodes() if controller.search(cluster.sh(node, migration.NODE_STATE, check=False))

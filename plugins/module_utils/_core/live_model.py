@@ -42,6 +42,7 @@ class ForRoles(TypedDict, total=False):
     networks: list[str]
     cilium_version: str
     cilium_at_pod_sockets: bool
+    cilium_port: int
     cilium_endpoints: list[str]
     sandbox_nodes: list[str]
     network_policies: bool

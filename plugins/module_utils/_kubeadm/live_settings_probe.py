@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+import json
+from collections.abc import Collection, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
@@ -39,6 +40,8 @@ RUNTIME_REPOSITORY = "kubeops-container-runtime"
 HAPROXY_CONFIG = "/etc/haproxy/haproxy.cfg"
 KINDS = "KubeletConfiguration,KubeProxyConfiguration"
 TIMEOUT_SECONDS = 30.0
+# The default of both flannel and Cilium.
+VXLAN_PORT = 8472
 
 
 def probe(runner: Runner, *, manual: bool = True) -> Probed:
@@ -90,6 +93,7 @@ def probe(runner: Runner, *, manual: bool = True) -> Probed:
         "networks": installed.networks(daemon_sets),
         "cilium_version": next(iter(compatibility.cilium_versions(compatibility.installed(daemon_sets))), ""),
         "cilium_at_pod_sockets": at_pod_sockets(cilium),
+        "cilium_port": cilium_port(cilium, installed.networks(daemon_sets), flannel.get("net-conf.json", "")),
         "cilium_endpoints": installed.direct_endpoints(item["spec"]["template"] for item in agents),
         "sandbox_nodes": [
             item["metadata"]["name"]
@@ -136,6 +140,20 @@ def at_pod_sockets(config: Mapping[str, str]) -> bool:
     """Whether Cilium with this ConfigMap implements Services at the sockets of pods (pure; Cilium's pkg/kpr/kpr.go)."""
     enabled = {name for name, value in config.items() if value.lower() in ("true", "strict")}
     return bool(enabled & {"kube-proxy-replacement", "bpf-lb-sock"}) and "bpf-lb-sock-hostns-only" not in enabled
+
+
+def cilium_port(config: Mapping[str, str], networks: Collection[str], flannel: str) -> int:
+    """The UDP port that Cilium's tunnel has, or needs beside flannel; 0 for its default (pure).
+
+    config: Cilium's ConfigMap. flannel: its net-conf.json.
+    """
+    if config or "flannel" not in networks:
+        port = config.get("tunnel-port", "")
+        return int(port) if port.isdecimal() else 0
+    with suppress(ValueError, LookupError, TypeError):
+        if json.loads(flannel)["Backend"]["Port"] not in (0, VXLAN_PORT):
+            return 0
+    return VXLAN_PORT + 1
 
 
 def _manual(

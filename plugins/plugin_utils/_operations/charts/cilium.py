@@ -157,7 +157,10 @@ def describe(host: Host, live: Release | None, version: str) -> Chart:
     A release that others installed gets this collection's defaults only with its next change, since they restart pods.
     """
     given = host.get(VARIABLE)
-    recorded = {**cilium_values.compatibility(live, version), **cilium_values.socket_scope(live)}
+    recorded: dict[str, Any] = {**cilium_values.compatibility(live, version), **cilium_values.socket_scope(live)}
+    # Agents with different ports cannot reach each other.
+    if port := live.values.get("tunnelPort") if live else host.live.get("cilium_port"):
+        recorded["tunnelPort"] = port
     if live and version == live.version:
         bare = chart(given, _required_values(host), version, recorded)
         if not cilium_values.differing(live, cilium_values.completed(bare.values, live)):

@@ -86,7 +86,8 @@ def _network_unknown(host: Host) -> bool:
     """Without the live cluster's settings, as in a restore, defaults would replace a joined node's working rules."""
     read = host.live.get("control_plane")
     given = all(map(host.get, ("kubeops_cni", "kubeops_pod_subnet", "kubeops_service_subnet")))
-    return _is_node(host) and host.member and not (read or given)
+    has_own_port = host.get("kubeops_cni") == "cilium"  # the inventory may lack it
+    return _is_node(host) and host.member and not read and (has_own_port or not given)
 
 
 def _balances(host: Host) -> bool:
@@ -133,7 +134,8 @@ def pod_network_ports(host: Host, plugin: str) -> list[str]:
     """What the agents of this pod network need between the nodes."""
     if plugin == "flannel" and vxlan.for_windows(host.setting("kubeops_flannel_vxlan"), bool(host.group(WINDOWS))):
         return [f"{vxlan.PORT}/udp"]
-    needed = cilium_ports(host.get("kubeops_cilium")) if plugin == "cilium" else POD_NETWORK.get(plugin, ())
+    of_cilium = cilium_ports(host.get("kubeops_cilium"), host.live.get("cilium_port"))
+    needed = of_cilium if plugin == "cilium" else POD_NETWORK.get(plugin, ())
     ports = [f"{port}/{protocol}" for port, protocol in needed]
     return [*ports, *(CALICO if plugin == "calico" else ())]
 

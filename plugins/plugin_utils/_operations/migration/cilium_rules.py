@@ -88,21 +88,25 @@ def inventory(host: Host, state: State, entry: Entry) -> Iterator[Finding]:
         yield Finding(RULE, ERROR, message, fix, variable="kubeops_addons", value=str(host["kubeops_addons"]))
     else:
         yield from incompatible(host, COMPATIBLE)
-    yield from _tunnel_port(host, state, entry)
+    yield from _unusable_port(host, state, entry)
 
 
-def _tunnel_port(host: Host, state: State, entry: Entry) -> Iterator[Finding]:
-    """Agents with different ports cannot reach each other, so the port stays in the inventory for good."""
-    port, default = cilium_ports(host.get(cilium.VARIABLE))[0][0], POD_NETWORK["cilium"][0][0]
-    running = int(state["cilium"]["tunnel_port"] or default)
+def tunnel_port(host: Host) -> int:
+    """The inventory's, or else the one that suits the cluster."""
+    return cilium_ports(host.get(cilium.VARIABLE), host.live.get("cilium_port"))[0][0]
+
+
+def _unusable_port(host: Host, state: State, entry: Entry) -> Iterator[Finding]:
+    """Agents with different ports cannot reach each other."""
+    port, running = tunnel_port(host), int(state["cilium"]["tunnel_port"] or POD_NETWORK["cilium"][0][0])
     taken = int(state["flannel_settings"].get(PORT) or POD_NETWORK[FLANNEL][0][0])
     if any(node["labelled"] for node in state["nodes"].values()) and port != running:
         message, needed = f"changes the port of Cilium's tunnel, but changed nodes use {running}", running
     elif FLANNEL in state["networks"] and port == taken:
-        message, needed = f"leaves Cilium's tunnel on a UDP port that {entry['old']['plugin']} uses", taken + 1
+        message, needed = f"puts Cilium's tunnel on a UDP port that {entry['old']['plugin']} uses", taken + 1
     else:
         return
-    fix = f"set tunnelPort: {needed} in its values and keep it there. Open that port in firewalls between the nodes"
+    fix = f"set tunnelPort: {needed} in its values, and open that port in firewalls between the nodes"
     yield Finding(RULE, ERROR, message, fix, variable=cilium.VARIABLE, value=f"tunnelPort: {port}")
 
 

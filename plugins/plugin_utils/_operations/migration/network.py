@@ -90,7 +90,7 @@ def plan(scene: Scene) -> Part:
         prepares=move.forward,
         needs_all=NEEDS_ALL.get(entry["new"]["plugin"], ""),
         stops_static_pods=False,
-        before=list(_before(move)),
+        before=list(_before(scene.host, move)),
         after=list(_after(move)),
         changes=_changes(move),
         findings=[*findings, *(network_rules.policies(state, move) if nodes and not move.has_cilium else ())],
@@ -261,10 +261,13 @@ def _node_work(scene: Scene, state: State, move: Move, host: str) -> Work | None
     return None
 
 
-def _before(move: Move) -> Iterator[Work]:
+def _before(host: Host, move: Move) -> Iterator[Work]:
     both = "changed and unchanged nodes must work together"
     if move.replaces_plugin and move.forward:
         yield work(f"deploy {move.plugin} beside {move.unwanted['plugin']}; pods keep their network", both, 60)
+    if move.plugin == CILIUM:
+        change = f"use UDP port {cilium_rules.tunnel_port(host)} for Cilium's tunnel; the cluster keeps that port"
+        yield work(change, f"it cannot share {move.unwanted['plugin']}'s; firewalls between the nodes must allow it", 0)
     if move.renumbers:
         yield work(f"route {' and '.join(move.subnets)}, and restart kube-proxy", both, 30)
     if _switches(move)["holds_agents"]:

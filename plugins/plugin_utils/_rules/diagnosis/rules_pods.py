@@ -12,6 +12,7 @@ from ....module_utils._health.verify.pods import NAMESPACE as TEST_NAMESPACE
 from ....module_utils._network.cni.policy_manifest import NAME as POLICY_CONTROLLER
 from . import known_errors
 from .cilium import agents as cilium_agents
+from .live.scene import tunnel_port
 from .model import (
     CERTAIN,
     CLUSTER,
@@ -79,7 +80,9 @@ def _failed_pod_paths(seen: Evidence) -> dict[str, str]:
 
 def _plugin_traffic(seen: Evidence) -> str:
     """The traffic that this cluster's CNI plugin needs between nodes."""
-    return next((ports for app, (_name, ports) in AGENTS.items() if seen.pods(app)), "the CNI plugin's traffic")
+    needed = next((ports for app, (_name, ports) in AGENTS.items() if seen.pods(app)), "the CNI plugin's traffic")
+    own = max((tunnel_port(node, "cilium_vxlan") for node in seen.reachable), default=0)
+    return needed.replace("8472", str(own)) if own and needed == AGENTS["cilium"][1] else needed
 
 
 def agent(seen: Evidence) -> Iterator[Cause]:

@@ -50,10 +50,14 @@ ALL_PAIRS = 12
 SPREAD = 4
 
 
-def targets(inventory: Inventory, host: str) -> dict[str, Any]:
-    """Options of the module reachability for one host: peers, names, sources, virtual_address."""
+def targets(inventory: Inventory, host: str, cilium_port: int | None = None) -> dict[str, Any]:
+    """Options of the module reachability for one host: peers, names, sources, virtual_address.
+
+    cilium_port: that of the live settings.
+    """
     others = dict.fromkeys((*_nodes(inventory, host), *inventory.group(ETCD), *inventory.group(LOAD_BALANCERS)))
-    peers = [_peer(inventory, peer, ports) for peer in others if (ports := _ports(inventory, host, peer))]
+    network = _pod_network(inventory, cilium_port) if host in inventory.places else ()
+    peers = [_peer(inventory, peer, ports) for peer in others if (ports := _ports(inventory, host, peer, network))]
     names = [] if host in inventory.group(ETCD) else list(_names(inventory))
     return {
         "peers": peers,
@@ -77,7 +81,7 @@ def _peer(inventory: Inventory, peer: str, ports: Sequence[Port]) -> dict[str, A
     return {"host": peer, "address": inventory.node_ips(peer)[0], "ports": listed}
 
 
-def _ports(inventory: Inventory, host: str, peer: str) -> list[Port]:
+def _ports(inventory: Inventory, host: str, peer: str, pod_network: Sequence[Port]) -> list[Port]:
     """The peer's ports that the host needs. The firewall of a Windows worker is closed until its role has run."""
     if host == peer or peer in inventory.group("windows_workers"):
         return []
@@ -86,24 +90,27 @@ def _ports(inventory: Inventory, host: str, peer: str) -> list[Port]:
         ports.append((KUBELET, "tcp"))
     if inventory.value("kubeops_vip") and inventory.balances(host) and inventory.balances(peer):
         ports.append((inventory.monitor_port, "tcp"))
-    if host in inventory.places and peer in inventory.places:
-        ports += _pod_network(inventory)
+    if peer in inventory.places:
+        ports += pod_network
     return ports
 
 
-def _pod_network(inventory: Inventory) -> tuple[Port, ...]:
+def _pod_network(inventory: Inventory, cilium_port: int | None) -> tuple[Port, ...]:
     plugin, chosen = str(inventory.value("kubeops_cni")), str(inventory.value("kubeops_flannel_vxlan"))
     if plugin == "flannel" and vxlan.for_windows(chosen, bool(inventory.group("windows_workers"))):
         return ((vxlan.PORT, "udp"),)
     if plugin == "cilium":
-        return cilium_ports(inventory.value("kubeops_cilium"))
+        return cilium_ports(inventory.value("kubeops_cilium"), cilium_port)
     return _calico(inventory) if plugin == "calico" else POD_NETWORK.get(plugin, ())
 
 
-def cilium_ports(given: object) -> tuple[Port, ...]:
-    """Its tunnel, and then its health check. given: kubeops_cilium. The chart takes the port 0 for its default."""
+def cilium_ports(given: object, live: int | None) -> tuple[Port, ...]:
+    """Its tunnel, and then its health check. The chart takes the port 0 for its default.
+
+    given: kubeops_cilium. live: cilium_port of the live settings.
+    """
     values = given.get("values") if isinstance(given, Mapping) else None
-    chosen = as_int(values.get("tunnelPort"), 0) if isinstance(values, Mapping) else 0
+    chosen = as_int(values["tunnelPort"], 0) if isinstance(values, Mapping) and "tunnelPort" in values else live
     (default, protocol), *others = POD_NETWORK["cilium"]
     return ((chosen or default, protocol), *others)
 

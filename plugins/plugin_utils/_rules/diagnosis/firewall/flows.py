@@ -12,6 +12,7 @@ from ipaddress import ip_address, ip_network
 
 from .....module_utils._health.diagnosis.model import Peer
 from .....module_utils._health.verify.pods import PORT
+from ..live.scene import tunnel_port
 from ..model import (
     API_SERVER,
     COMPONENTS,
@@ -164,7 +165,8 @@ def _test_paths(seen: Evidence, node: Node) -> Iterator[Flow]:
 
 
 def _tunnels(seen: Evidence, node: Node) -> list[tuple[str, int]]:
-    found = [TUNNELS[name] for name in node.network["mtus"] if name in TUNNELS]
+    devices = (name for name in node.network["mtus"] if name in TUNNELS)
+    found = [(TUNNELS[name][0], tunnel_port(node, name) or TUNNELS[name][1]) for name in devices]
     if "tunl0" in interfaces(node).values() and seen.pods_on(node, "calico-node"):
         found += [("ipip", 0), ("tcp", BGP_PORT)]
     return found

@@ -52,6 +52,12 @@ def links(node: Node) -> Mapping[str, Link]:
     return node.live["network"]["links"] if "network" in node.live else {}
 
 
+def tunnel_port(node: Node, device: str) -> int:
+    """The UDP port of a VXLAN device; 0 if it is unknown."""
+    port = links(node)[device]["tunnel"].rpartition(" ")[2] if device in links(node) else ""
+    return int(port) if port.isdecimal() else 0
+
+
 def configuration(node: Node) -> str:
     """The name of the CNI configuration that its runtime uses. A migration's copy counts as its original."""
     name = str(next(iter(node.network.get("configurations") or ()), ""))

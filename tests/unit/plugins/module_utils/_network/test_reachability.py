@@ -53,14 +53,14 @@ def test_ports(host: str, expected: dict[str, list[int]]) -> None:
     [
         ("flannel", [(8472, "udp")]),
         ("calico", [(4789, "udp")]),
-        ("cilium", [(8472, "udp"), (4240, "tcp")]),
+        ("cilium", [(8473, "udp"), (4240, "tcp")]),
         ("none", []),
     ],
 )
 def test_ports_of_the_pod_network(plugin: str, expected: list[tuple[int, str]]) -> None:
     given = inventory(kubeops_cni=plugin)
     groups = {**given.groups, "workers": ["w1", "w2"]}
-    peers = targets(Inventory(groups, {**given.variables, "w2": {"ansible_host": "192.0.2.22"}}), "w1")["peers"]
+    peers = targets(Inventory(groups, {**given.variables, "w2": {"ansible_host": "192.0.2.22"}}), "w1", 8473)["peers"]
     found = {peer["host"]: [(port["port"], port["protocol"]) for port in peer["ports"]] for peer in peers}
     assert found == {
         "cp1": [(6443, "tcp"), *expected],

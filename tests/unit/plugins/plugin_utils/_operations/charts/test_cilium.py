@@ -129,6 +129,17 @@ def test_removing_the_last_sandbox_changes_no_value(given: Any, expected: Any) -
     assert cilium_values.differing(live, after.values) == expected
 
 
+@pytest.mark.parametrize(
+    ("suitable", "given", "port"), [(8473, {}, 8473), (0, {}, None), (8473, {"tunnelPort": 9000}, 9000)]
+)
+def test_the_tunnel_keeps_its_first_port(monkeypatch: pytest.MonkeyPatch, suitable: int, given: Any, port: Any) -> None:
+    monkeypatch.setattr(Host, "live", {"cilium_port": suitable})
+    installed = cilium.describe(host("cni", kubeops_cilium={"values": given}), None, NEW).values
+    assert installed.get("tunnelPort") == port
+    monkeypatch.setattr(Host, "live", {})
+    assert cilium.describe(host("cni"), running(dict(installed), OURS, NEW), NEW).values == installed
+
+
 @pytest.mark.parametrize("subnet", ["", "10.0.0.0/16", "10.0.0.0/16,fd00::/56"])
 @pytest.mark.parametrize("addons", [[], ["kube-proxy"]])
 @pytest.mark.parametrize(

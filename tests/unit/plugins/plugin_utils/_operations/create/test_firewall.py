@@ -42,6 +42,11 @@ def host(name: str, groups: Any = None, facts: Any = None, **given: Any) -> Host
             ["10250/tcp", "8473/udp", "4240/tcp"],
             [],
         ),
+        (
+            host("w1", kubeops_cni="cilium", __preflight_live={"cilium_port": 8473}),
+            ["10250/tcp", "8473/udp", "4240/tcp"],
+            [],
+        ),
         (host("w1", {**STACKED, "windows_workers": ["e1"]}), ["10250/tcp", "4789/udp"], []),
         (host("cp1", SEPARATE, kubeops_api_port=443), NODE, ["443/tcp"]),
         (host("e1", SEPARATE, etcd_peer_port=12380), ["2379/tcp", "12380/tcp"], []),
@@ -73,6 +78,7 @@ def test_a_joined_node_keeps_its_rules_while_the_network_settings_are_unknown() 
     joined = {"kubernetes": {"state": "complete"}}
     network = {"kubeops_cni": "calico", "kubeops_pod_subnet": "10.1.0.0/16", "kubeops_service_subnet": "10.2.0.0/16"}
     assert firewall.rules(host("w1", facts=joined)) is None
+    assert firewall.rules(host("w1", facts=joined, **{**network, "kubeops_cni": "cilium"})) is None
     assert firewall.rules(host("w1", facts=joined, __preflight_live={"control_plane": ""})) is None
     assert (firewall.rules(host("w1", STACKED, joined, **network)) or {})["pod_subnets"] == ["10.1.0.0/16"]
 

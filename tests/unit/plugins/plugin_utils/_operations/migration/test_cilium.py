@@ -6,7 +6,9 @@ from __future__ import annotations
 import json
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.live_settings_probe import cilium_port
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.migration import cilium_release
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import observed
 
 from .test_network import DENY, HOSTS, SUBNET, allowing, begun, due, errors, flannel_with, planned, policy
 
@@ -15,6 +17,7 @@ def cilium(**values):
     return {"kubeops_cni": "cilium", "kubeops_cilium": {"values": {"tunnelPort": 8473, **values}}}
 
 
+CHOSEN = {observed.LIVE: observed.stamped({"cilium_port": 8473})}
 CHANGED = {"active": "cilium", "labelled": True}
 RUNNING = {"networks": ["cilium", "flannel"], "cilium": {"defined": True, "tunnel_port": "8473"}}
 CONSENT = {"plan_upgrade_skip": {"migration.policy_enforcement": "for one evening"}}
@@ -38,7 +41,8 @@ def test_every_node_moves_and_keeps_its_pod_cidr(running, arguments):
 @pytest.mark.parametrize(
     ("rule", "words", "arguments"),
     [
-        ("cilium", "set tunnelPort: 8473", {"kubeops_cni": "cilium"}),
+        ("cilium", "set tunnelPort: 8473", {**cilium(tunnelPort=8472), **CHOSEN}),
+        ("cilium", "set tunnelPort: 8473", {**cilium(tunnelPort=0), **CHOSEN}),
         ("cilium", "set tunnelPort: 8474", {"cluster": flannel_with({"Type": "vxlan", "Port": 8473}), **cilium()}),
         ("cilium", "ipam.mode: cluster-pool", cilium(ipam={"mode": "cluster-pool"})),
         ("cilium", "encryption.enabled", cilium(encryption={"enabled": True})),
@@ -74,6 +78,28 @@ def test_a_policy_that_is_newer_than_the_migration_stops_it_but_not_the_way_back
     assert errors(planned(stored=stored, **seen, **cilium())) == ["migration.policy_enforcement"]
     on, back = planned(stored=stored, **seen, **cilium(), **CONSENT), planned(stored=stored, **seen)
     assert (errors(on), due(on), errors(back), due(back)) == ([], ["w1", "w2"], [], ["cp1"])
+
+
+@pytest.mark.parametrize(
+    ("config", "networks", "flannel", "port"),
+    [
+        ({}, ["flannel"], '{"Backend": {"Type": "vxlan"}}', 8473),
+        ({}, ["flannel"], '{"Backend": {"Port": 8472}}', 8473),
+        ({}, ["flannel"], "", 8473),
+        ({}, ["flannel"], '{"Backend": {"Port": 8473}}', 0),
+        ({}, [], "", 0),
+        ({"tunnel-port": "9000"}, ["cilium"], "", 9000),
+        ({"debug": "false"}, ["cilium", "flannel"], "", 0),
+    ],
+)
+def test_the_port_that_suits_a_cluster(config, networks, flannel, port):
+    assert cilium_port(config, networks, flannel) == port
+
+
+@pytest.mark.parametrize(("inventory", "port"), [({"kubeops_cni": "cilium"}, 8473), (cilium(tunnelPort=9000), 9000)])
+def test_the_plan_names_the_port(inventory, port):
+    found = planned(**inventory, **CHOSEN)
+    assert errors(found) == [] and f"UDP port {port}" in json.dumps(found["before"])
 
 
 def test_the_tunnel_keeps_its_port():
