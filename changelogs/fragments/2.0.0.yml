@@ -181,13 +181,15 @@ bugfixes:
   - Cilium - ``move_endpoint`` and ``change_address`` left it with the old address. ``remove_node`` and
     ``change_address`` now refuse the node that ``k8sServiceHost`` names.
   - Upgrades and patches - they went on to the next node although the change had broken a node's pod network or
-    kube-proxy, because such a Node is Ready. It now stays cordoned, and counts as failed.
+    kube-proxy, because such a Node is Ready. It now stays cordoned, and counts as failed, also in later runs.
   - Cilium - without kube-proxy on Linux before 6.6, a reset cut the machine off the network. It now detaches Cilium's
     programs first, and needs ``tc`` on every kernel. ``drill_node_failure`` blocked SSH until its timer expired.
   - Cilium - restores brought back an old version or API address, and old addresses of pods and nodes. A working Cilium
     now stays, and a snapshot's version that exits on the nodes' kernel is refused.
-  - Cilium - firewall rules and the port check ignored ``tunnelPort``. The test with pods failed if a policy admitted
-    only pods to CoreDNS.
+  - Cilium - firewall rules, the port check and the diagnosis ignored ``tunnelPort``. A cluster now keeps its port. The
+    test with pods failed if a policy admitted only pods to CoreDNS.
+  - Diagnosis - after a printed ``kubectl patch`` or ``kubectl scale``, the next change of the pod network or an add-on
+    could fail with a server-side apply conflict.
   - Diagnosis - it blamed healthy nodes for the routes and rules of VPNs and Docker, for nftables rules, and for
     dual-stack flannel. It missed lost IPv6 routes to pods, and gave wrong advice for a Node with a shared NAT address.
   - Diagnosis - a command that removes or weakens something is printed only with proof. None deletes a firewall rule, a
