@@ -511,6 +511,16 @@ def pods_of_a_node_never_become_ready(cluster: Cluster) -> Iterator[float]:
     yield 0
 
 
+@outage("node.address", names="of docker0 overlaps the pod CIDR", by_hand={"w1": "ip link delete docker0"})
+def docker_has_the_subnet_of_the_pods(cluster: Cluster) -> Iterator[float]:
+    """The node cannot reach its own pods, so no test pod becomes ready there."""
+    cidr = cluster.kubectl("cp1", "get node w1 -o jsonpath={.spec.podCIDR}").strip()
+    gateway = cidr.replace(".0/", ".1/")
+    cluster.sh("w1", f"ip link add docker0 up type bridge; ip address add {gateway} dev docker0 noprefixroute")
+    cluster.sh("w1", f"ip route prepend {cidr} dev docker0 proto kernel")
+    yield 0
+
+
 @outage("pods.routes", names="kubeops.cluster.network_change")
 def route_to_pods_discards(cluster: Cluster) -> Iterator[float]:
     cidr = cluster.kubectl("cp1", "get node w2 -o jsonpath={.spec.podCIDR}").strip()

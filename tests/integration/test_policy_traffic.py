@@ -168,6 +168,22 @@ def test_seeded_policies(cluster: Cluster, pods: list[Pod], seed: int) -> None:
     enforce(cluster, pods, *(seeded(chance, f"p{number}") for number in range(chance.randint(1, 3))))
 
 
+def test_without_policies_pods_cause_no_syncs_and_the_first_policy_is_not_late(
+    cluster: Cluster, pods: list[Pod]
+) -> None:
+    enforce(cluster, pods)
+    written: set[int] = set()
+    for number in range(20):
+        cluster.api.patch(
+            object_path("pods", pods[0].name, "shop"), {"metadata": {"labels": {"n": f"{number}"}}}, MERGE_PATCH
+        )
+        time.sleep(0.5)
+        written.add(pods[0].node.path(f"{policy_manifest.MARKER}/iptables-restore.judged").stat().st_mtime_ns)
+    assert len(written) <= 3
+    cluster.api.create(object_path("networkpolicies", "", "shop", "networking.k8s.io/v1"), policy("first"))
+    assert clock.until(lambda: talks(pods[0], pods[3]) == {False}, 10, 0)
+
+
 def test_a_new_pod_is_isolated_before_the_api_knows_its_address(cluster: Cluster, pods: list[Pod]) -> None:
     enforce(cluster, pods, policy("deny", podSelector={"matchLabels": {"app": "secret"}}))
     secret, plain = (cluster.sandbox(cluster.nodes[0], "shop", name) for name in ("secret", "plain"))

@@ -36,7 +36,7 @@ def read(runtime: cri.Client, containers: Sequence[cri.Container]) -> dict[str, 
         names |= {match[1] for match in map(_HOST_VARIABLE.fullmatch, environment) if match}
     found: dict[str, set[str]] = {}
     for container, process in started:
-        secret = (value for value in _values(*process) if value not in names and not _is_setting(value))
+        secret = (value for value in set(_values(*process)) if value not in names and not _is_setting(value))
         found.setdefault(container.name, set()).update(form for value in secret for form in redaction.forms(value))
     return found
 

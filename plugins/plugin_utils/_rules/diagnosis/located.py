@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
@@ -15,6 +16,8 @@ from .model import Evidence, quote_path
 START, LOCAL, REMOTE, LARGE, SERVICE, DNS, API = "start", "local", "remote", "large", "service", "dns", "api"
 # A path fails for the lowest layer that is broken at one of its ends.
 ORDER = (START, LOCAL, REMOTE, LARGE, API, DNS, SERVICE)
+# The kubelet's probe of a test pod that runs. A refused connection or an HTTP status would show that packets arrive.
+_LOST_PROBE = re.compile(r"Readiness probe failed: Get (?!.*connection refused)")
 
 
 class Edge(NamedTuple):
@@ -39,16 +42,14 @@ def broken(seen: Evidence) -> Mapping[str, frozenset[str]]:
     """By host, the layers that the failed paths point to."""
     found: dict[str, frozenset[str]] = {}
     for failure in breaks(seen):
-        found.update({host: found.get(host, frozenset()) | {failure.layer} for host in failure.hosts})
+        layers = {START, LOCAL} if failure.layer == START and failure.ends else {failure.layer}
+        found.update({host: found.get(host, frozenset()) | layers for host in failure.hosts})
     return found
 
 
 def breaks(seen: Evidence) -> list[Break]:
     """Each failed path belongs to at most one result. Lower layers come first."""
-    found = [
-        Break(START, (_host(seen, name),), (f"{_host(seen, name)}, test pod: {reason}",))
-        for name, reason in seen.pod_test.failed.items()
-    ]
+    found = [_without_pod(_host(seen, name), reason) for name, reason in seen.pod_test.failed.items()]
     edges = _edges(seen)
     if not any(edge.failure for own in edges.values() for edge in own):
         return found
@@ -59,6 +60,12 @@ def breaks(seen: Evidence) -> list[Break]:
         found += here
         cut.update(host for failure in here if layer in (LOCAL, REMOTE) for host in failure.hosts)
     return found
+
+
+def _without_pod(host: str, reason: str) -> Break:
+    """A pod that its own node cannot reach never becomes ready, so no other path to it is probed."""
+    ends = [frozenset((host,))] if _LOST_PROBE.match(reason) else []
+    return Break(START, (host,), (f"{host}, test pod: {reason}",), frozenset(ends))
 
 
 def blame(layer: str, edges: Sequence[Edge]) -> Iterator[Break]:

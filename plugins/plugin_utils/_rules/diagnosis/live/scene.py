@@ -125,8 +125,10 @@ class Scene:
     @cached_property
     def failures(self) -> frozenset[frozenset[str]]:
         """The hosts at the ends of each path that has failed."""
-        found = {ends for broken in located.breaks(self.seen) for ends in broken.ends}
-        for host, path in () if found else self.seen.unanswered_paths(*PROBED):
+        breaks = located.breaks(self.seen)
+        found = {ends for broken in breaks for ends in broken.ends}
+        from_pods = any(broken.layer != START for broken in breaks)
+        for host, path in () if from_pods else self.seen.unanswered_paths(*PROBED):
             target = self.seen.by_name.get(path.get("node", ""))
             found.add(frozenset((host, target.host if target else host)))
         serving = {ENDPOINT, *(node.host for node in self.seen.control_planes if node.api_ready)}

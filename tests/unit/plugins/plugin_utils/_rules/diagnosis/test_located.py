@@ -89,6 +89,24 @@ def test_the_pattern_names_the_node_and_the_layer(name: str) -> None:
     assert located.broken(cluster(fails)) == expected
 
 
+PROBE = 'Readiness probe failed: Get "http://10.244.4.22:8080/hostname": '
+
+
+@pytest.mark.parametrize(
+    ("reason", "layers"),
+    [
+        (f"{PROBE}dial tcp 10.244.4.22:8080: connect: no route to host", {"start", "local"}),
+        (f"{PROBE}context deadline exceeded (Client.Timeout exceeded while awaiting headers)", {"start", "local"}),
+        (f"{PROBE}dial tcp 10.244.4.22:8080: connect: connection refused", {"start"}),
+        ("Readiness probe failed: HTTP probe failed with statuscode: 500", {"start"}),
+        ("the kubelet has not accepted the pod", {"start"}),
+    ],
+)
+def test_a_lost_readiness_probe_is_a_failed_path_from_the_node_to_its_pod(reason: str, layers: set[str]) -> None:
+    seen = replace(cluster(lambda *__: False), pod_test=PodTest(failed={"n2": reason}))
+    assert located.broken(seen) == {"n2": layers}
+
+
 def test_the_work_grows_with_the_number_of_nodes() -> None:
     def seconds(size: int) -> float:
         seen = cluster(lambda kind, source, *__: kind == "test_pod" and int(source[1:]) % 7 == 0, size)
