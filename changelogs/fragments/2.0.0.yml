@@ -150,6 +150,8 @@ minor_changes:
     newest patch release.
   - Versions - ``build_bundle`` takes containerd 2.3.9 and runc 1.5.4.
 bugfixes:
+  - Nodes - a node with many pods ran out of inotify instances. ``create_cluster`` now raises lower limits to 8192
+    instances and 524288 watches, without a restart.
   - API - a server error or an interrupted response ended the run. Requests are now repeated if that is safe.
   - Adoption - the plan did not name every setting that a node loses, and a change of kube-proxy's settings dropped
     manual edits of its DaemonSet.

@@ -45,6 +45,12 @@ options:
     description: Keys and values, as sysctl(8) writes them.
     type: dict
     default: {}
+  minimum_sysctls:
+    description:
+      - Keys that are raised to these numbers if they are lower, unless O(sysctls) has them. A read-only key is skipped
+        with a warning. At boot, other files in C(sysctl.d) take precedence.
+    type: dict
+    default: {}
   optional_sysctls:
     description: Keys of O(sysctls) that are skipped, with a warning, if this kernel cannot set them.
     type: list

@@ -19,11 +19,14 @@ from .._host.kernel.probe import observe
 MODULES_FILE = "/etc/modules-load.d/kubeops.conf"
 # It sorts after 99-sysctl.conf, through which distributions read /etc/sysctl.conf.
 SYSCTL_FILE = "/etc/sysctl.d/99-zz-kubeops.conf"
+# It sorts first, so that it never lowers a value that another file sets at boot.
+MINIMUM_FILE = "/etc/sysctl.d/00-kubeops.conf"
 OPTIONS: dict[str, Any] = {
     "swap": {"type": "str", "choices": ["off", "tolerate"], "default": "off"},
     "modules": {"type": "list", "elements": "str", "default": []},
     "autoloaded_modules": {"type": "list", "elements": "str", "default": []},
     "sysctls": {"type": "dict", "default": {}},
+    "minimum_sysctls": {"type": "dict", "default": {}},
     "optional_sysctls": {"type": "list", "elements": "str", "default": []},
 }
 
@@ -42,6 +45,8 @@ def run(module: Call) -> dict[str, Any]:
         },
         sysctl_file=SYSCTL_FILE,
         optional_sysctls=frozenset(params["optional_sysctls"]),
+        minimum_sysctls={name: int(least) for name, least in params["minimum_sysctls"].items()},
+        minimum_file=MINIMUM_FILE,
     )
     plan = plan_settings(wanted, observe(wanted))
     if plan.refusals:

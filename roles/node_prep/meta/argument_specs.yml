@@ -31,7 +31,9 @@ argument_specs:
           net.ipv4.ip_forward: 1
           net.bridge.bridge-nf-call-iptables: 1
           net.bridge.bridge-nf-call-ip6tables: 1
-        description: Sysctls of every node. IPv6 forwarding is added if the pod network has IPv6.
+        description:
+          - Sysctls of every node. IPv6 forwarding is added if the pod network has IPv6.
+          - Unless this is empty, lower inotify limits are raised to 8192 instances and 524288 watches.
       node_prep_sysctls_extra:
         type: dict
         default: {}

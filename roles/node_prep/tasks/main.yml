@@ -20,6 +20,7 @@
     modules: "{{ __node_prep_options.modules }}"
     autoloaded_modules: "{{ __node_prep_options.autoloaded_modules }}"
     sysctls: "{{ __node_prep_options.sysctls }}"
+    minimum_sysctls: "{{ __node_prep_options.minimum_sysctls }}"
     optional_sysctls: "{{ __node_prep_options.optional_sysctls }}"
   vars:
     __node_prep_options: "{{ lookup('kubeops.cluster.module_options', 'create/node_prep.py:kernel') }}"

@@ -25,6 +25,7 @@
     modules: "{{ __repair_cluster_options.modules }}"
     autoloaded_modules: "{{ __repair_cluster_options.autoloaded_modules }}"
     sysctls: "{{ __repair_cluster_options.sysctls }}"
+    minimum_sysctls: "{{ __repair_cluster_options.minimum_sysctls }}"
     optional_sysctls: "{{ __repair_cluster_options.optional_sysctls }}"
   vars:
     __repair_cluster_options: "{{ lookup('kubeops.cluster.module_options', 'create/node_prep.py:kernel') }}"

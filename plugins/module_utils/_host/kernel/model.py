@@ -26,6 +26,7 @@ class Wanted:
     """`swap_off` False leaves swap alone. Sysctl values are text as ``sysctl`` prints them.
 
     `autoloaded_modules` are listed in `modules_file` only if they have to be loaded.
+    `minimum_sysctls` are listed in `minimum_file` only if they have to be raised.
     """
 
     swap_off: bool
@@ -35,6 +36,8 @@ class Wanted:
     sysctl_file: str
     optional_sysctls: frozenset[str] = frozenset()
     autoloaded_modules: tuple[str, ...] = ()
+    minimum_sysctls: Mapping[str, int] = field(default_factory=dict)
+    minimum_file: str = ""
 
 
 @dataclass(frozen=True)
@@ -55,6 +58,7 @@ class Observed:
     sysctls: Mapping[str, Sysctl] = field(default_factory=dict)
     modules_file: str | None = None
     sysctl_file: str | None = None
+    minimum_file: str | None = None
 
 
 def modules_text(modules: tuple[str, ...]) -> str:

@@ -12,7 +12,7 @@ from typing import Any
 from ..._core.plan import Plan, Refused, Step
 from . import accept_ra, swap
 from .actions import LOAD, SET, WRITE
-from .model import Observed, Sysctl, Wanted, modules_text, same_value, sysctl_text
+from .model import Observed, Sysctl, Wanted, modules_text, same_value, sysctl_path, sysctl_text
 
 NO_KEY = Sysctl(value=None)
 
@@ -21,7 +21,7 @@ def plan_settings(requested: Wanted, seen: Observed) -> Plan:
     """Steps in the order swap, modules, sysctls: net.bridge keys exist only once br_netfilter is loaded."""
     wanted = _with_implied(requested, seen)
     swap_steps = swap.turn_off(seen.swap) if wanted.swap_off else swap.tolerate(seen.swap)
-    steps = (*swap_steps, *_modules(wanted, seen), *_sysctls(wanted, seen))
+    steps = (*swap_steps, *_modules(wanted, seen), *_sysctls(wanted, seen), *_minimums(wanted, seen))
     before, after = _diff(wanted, seen, steps)
     return Plan(
         steps=steps,
@@ -39,8 +39,14 @@ def _with_implied(wanted: Wanted, seen: Observed) -> Wanted:
     forwarding = wanted.sysctls.get(accept_ra.FORWARDING) == "1"
     first = accept_ra.sysctls(seen.routing, seen.sysctl_file or "") if forwarding else {}
     first.update({name: value for name, value in wanted.sysctls.items() if name.endswith(".accept_ra")})
+    explicit = {sysctl_path(name) for name in wanted.sysctls}
     return replace(
-        wanted, modules=tuple(dict.fromkeys((*wanted.modules, *modules))), sysctls={**first, **wanted.sysctls}
+        wanted,
+        modules=tuple(dict.fromkeys((*wanted.modules, *modules))),
+        sysctls={**first, **wanted.sysctls},
+        minimum_sysctls={
+            name: least for name, least in wanted.minimum_sysctls.items() if sysctl_path(name) not in explicit
+        },
     )
 
 
@@ -65,6 +71,23 @@ def _sysctls(wanted: Wanted, seen: Observed) -> Iterator[Step]:
         live = seen.sysctls.get(name, NO_KEY).value
         if not same_value(live, value):
             yield Step(SET, name, f"is {live or 'not available yet'}, expected {value}", {"value": value})
+
+
+def _minimums(wanted: Wanted, seen: Observed) -> Iterator[Step]:
+    """A key stays in the file once it was raised, because the next boot needs it again."""
+    low = {name: key for name, key in _too_low(wanted, seen).items() if key.writable}
+    listed = {line.partition(" = ")[0] for line in _lines(seen.minimum_file)}
+    kept = {name: str(least) for name, least in wanted.minimum_sysctls.items() if name in low or name in listed}
+    content = sysctl_text(kept)
+    if seen.minimum_file != content and (kept or seen.minimum_file):
+        yield Step(WRITE, wanted.minimum_file, _file_reason(seen.minimum_file), {"content": content})
+    for name, key in low.items():
+        yield Step(SET, name, f"is {key.value}, expected at least {kept[name]}", {"value": kept[name]})
+
+
+def _too_low(wanted: Wanted, seen: Observed) -> dict[str, Sysctl]:
+    keys = {name: seen.sysctls.get(name, NO_KEY) for name in wanted.minimum_sysctls}
+    return {name: key for name, key in keys.items() if key.value and int(key.value) < wanted.minimum_sysctls[name]}
 
 
 def _skipped(name: str, wanted: Wanted, seen: Observed) -> bool:
@@ -104,6 +127,10 @@ def _warnings(wanted: Wanted, seen: Observed) -> Iterator[str]:
     for name in sorted(wanted.optional_sysctls & set(wanted.sysctls)):
         if _skipped(name, wanted, seen):
             yield f"optional sysctl {name} cannot be set on this kernel and is skipped"
+    for name, key in _too_low(wanted, seen).items():
+        if not key.writable:
+            least = wanted.minimum_sysctls[name]
+            yield f"the sysctl {name} is {key.value} and read-only; set it to {least} on this container's host"
 
 
 def _diff(wanted: Wanted, seen: Observed, steps: tuple[Step, ...]) -> tuple[dict[str, Any], dict[str, Any]]:
@@ -113,6 +140,7 @@ def _diff(wanted: Wanted, seen: Observed, steps: tuple[Step, ...]) -> tuple[dict
         swap.DROP_IN: seen.swap.drop_in,
         wanted.modules_file: seen.modules_file,
         wanted.sysctl_file: seen.sysctl_file,
+        wanted.minimum_file: seen.minimum_file,
     }
     before: dict[str, Any] = {}
     after: dict[str, Any] = {}

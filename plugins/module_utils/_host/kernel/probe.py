@@ -21,13 +21,15 @@ GENERATED_UNITS = Path("/run/systemd")
 
 def observe(wanted: Wanted) -> Observed:
     routing = read_routing() if accept_ra.FORWARDING in wanted.sysctls else accept_ra.Routing()
+    names = (*wanted.sysctls, *wanted.minimum_sysctls, *map(accept_ra.key, routing.accept_ra))
     return Observed(
         swap=read_swap(),
         routing=routing,
         effective_modules=frozenset(filter(is_effective, (*wanted.modules, *wanted.autoloaded_modules))),
-        sysctls={name: read_sysctl(name) for name in (*wanted.sysctls, *map(accept_ra.key, routing.accept_ra))},
+        sysctls={name: read_sysctl(name) for name in names},
         modules_file=read_text(wanted.modules_file),
         sysctl_file=read_text(wanted.sysctl_file),
+        minimum_file=read_text(wanted.minimum_file) if wanted.minimum_file else None,
     )
 
 
@@ -98,6 +100,6 @@ def read_sysctl(name: str) -> Sysctl:
 
 
 def _writable(path: Path) -> bool:
-    """Root can write every sysctl, unless it is read-only in the kernel or mounted read-only in a container."""
+    """Root can write every sysctl, unless the kernel, a container's mount or a user namespace keeps it read-only."""
     read_only_mount = bool(os.statvfs(path).f_flag & os.ST_RDONLY)
-    return not read_only_mount and bool(path.stat().st_mode & 0o222)
+    return not read_only_mount and bool(path.stat().st_mode & 0o222) and (os.geteuid() != 0 or os.access(path, os.W_OK))

@@ -106,6 +106,7 @@ PLACES = (
     Place("/etc/yum.repos.d/kubeops-*"),
     Place("/etc/pki/rpm-gpg/kubeops-*"),
     Place("/etc/modules-load.d/kubeops.conf"),
+    Place("/etc/sysctl.d/00-kubeops.conf"),
     Place("/etc/sysctl.d/99-zz-kubeops.conf"),
     Place(paths.NETWORK_MANAGER),
     Place(paths.LOGIND),

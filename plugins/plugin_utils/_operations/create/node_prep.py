@@ -23,6 +23,8 @@ POD_INTERFACES = (
     *("cali*", "tunl0", "vxlan.calico", "vxlan-v6.calico", "wireguard.cali", "wg-v6.cali"),
     *("cilium_*", "lxc_health", "lxc????????????", "kube-ipvs0"),
 )
+# Each container's shim takes an inotify instance as root, and the kernel's default is 128 for each user.
+MINIMUM_SYSCTLS = {"fs.inotify.max_user_instances": 8192, "fs.inotify.max_user_watches": 524288}
 
 
 def kernel(host: Host) -> dict[str, Any]:
@@ -34,6 +36,7 @@ def kernel(host: Host) -> dict[str, Any]:
         # A container cannot load modules. Its host's kernel loads this one when the pod network needs it.
         "autoloaded_modules": [] if host.node.get("container") else pod_network_modules(host.setting("kubeops_cni")),
         "sysctls": {**host["node_prep_sysctls"], **ipv6, **host["node_prep_sysctls_extra"]},
+        "minimum_sysctls": MINIMUM_SYSCTLS if host["node_prep_sysctls"] else {},
         "optional_sysctls": host["node_prep_sysctls_optional"],
     }
 

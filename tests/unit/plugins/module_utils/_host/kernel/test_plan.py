@@ -140,3 +140,35 @@ def test_accept_ra_is_set_before_forwarding():
     write, *live = plan_settings(wanted, seen).steps
     assert [step.target for step in live] == [VLAN, accept_ra.FORWARDING]
     assert f"{VLAN} = 2" in write.data["content"]
+
+
+INSTANCES = "fs.inotify.max_user_instances"
+AT_LEAST = replace(WANTED, minimum_sysctls={INSTANCES: 8192}, minimum_file="/early")
+RAISED = sysctl_text({INSTANCES: "8192"})
+
+
+@pytest.mark.parametrize(
+    ("key", "file", "steps", "warns"),
+    [
+        (Sysctl("128"), None, [("/early", RAISED), (INSTANCES, "8192")], False),
+        (Sysctl("128"), RAISED, [(INSTANCES, "8192")], False),
+        (Sysctl("8192"), RAISED, [], False),
+        (Sysctl("65536"), RAISED, [], False),
+        (Sysctl("65536"), None, [], False),
+        (Sysctl("8192", writable=False), None, [], False),
+        (Sysctl("128", writable=False), None, [], True),
+        (Sysctl(None), None, [], False),
+    ],
+)
+def test_a_minimum_only_raises_and_never_refuses(key, file, steps, warns):
+    seen = replace(CONVERGED, sysctls={**CONVERGED.sysctls, INSTANCES: key}, minimum_file=file)
+    plan = plan_settings(AT_LEAST, seen)
+    assert [(step.target, *step.data.values()) for step in plan.steps] == steps
+    assert not plan.refusals and bool(plan.warnings) is warns
+
+
+@pytest.mark.parametrize("name", [INSTANCES, "fs/inotify/max_user_instances"])
+def test_an_explicit_value_overrides_a_minimum(name):
+    wanted = replace(AT_LEAST, sysctls={name: "256"})
+    live = {name: Sysctl("256"), INSTANCES: Sysctl("256")}
+    assert not plan_settings(wanted, replace(CONVERGED, sysctls=live, sysctl_file=sysctl_text(wanted.sysctls))).changed
