@@ -98,8 +98,9 @@ options:
     default: 2000
   max_connections:
     description:
-      - Highest number of connections at the same time. haproxy needs a little over two open files for each, and does
-        not start if the hard limit of its unit is lower.
+      - Highest number of connections to the API at the same time. Up to 4100 more are reserved for health checks and
+        etcd. haproxy needs a little over two open files for each, and does not start if the hard limit of its unit is
+        lower.
     type: int
     default: 4000
   hard_stop_after:

@@ -69,8 +69,9 @@ argument_specs:
         type: int
         default: 4000
         description:
-          - Maximum number of concurrent connections. Each needs two open files. haproxy does not start if that exceeds
-            the hard limit of its unit.
+          - Maximum number of concurrent connections to the API. Further clients wait. Up to 4100 more are reserved for
+            health checks and etcd. Each needs two open files. haproxy does not start if that exceeds the hard limit of
+            its unit.
       load_balancer_hard_stop_after:
         type: str
         default: 1h

@@ -20,6 +20,10 @@ _FINGERPRINT = "@fingerprint@"
 # With a load balancer on every node, health checks are a load on the API servers. Those of the two auxiliary backends
 # then run this many times less often.
 LOCAL_SLOWDOWN = 5
+# At the global limit, no frontend accepts connections (listener_accept in haproxy's src/listener.c). So the others
+# have limits of their own, and the global one leaves room for keepalived's checks.
+MONITOR_CONNECTIONS = 100
+ETCD_CONNECTIONS = 4000
 
 # verify none concerns the health check alone. Clients verify the API server end to end
 # through the TCP tunnel, and the cluster's CA does not exist before kubeadm init.
@@ -30,7 +34,7 @@ global
     chroot /var/lib/haproxy
     user haproxy
     group haproxy
-    maxconn {maxconn}{threads}
+    maxconn {total}{threads}
     # Connections that outlive a reload stay with the old process for this long.
     hard-stop-after {hard_stop_after}
     stats socket {socket} mode 600 level admin expose-fd listeners
@@ -68,6 +72,7 @@ defaults
 # haproxy 3.3 starts with no frontend that has the name of a backend.
 frontend endpoint
     bind {bind}
+    maxconn {maxconn}
     use_backend {backend}-slow if {{ nbsrv({backend}) lt 1 }}
     default_backend {backend}
 
@@ -114,6 +119,7 @@ _ETCD = """
 # The API server of this host asks these, too, and so works on without its own etcd.
 frontend etcd
     bind {bind}
+    maxconn {maxconn}
     default_backend etcd-members
 
 backend etcd-members
@@ -136,6 +142,7 @@ def render(settings: Haproxy) -> str:
         threads="\n    nbthread 1" if settings.local else "",
         fingerprint=_FINGERPRINT,
         maxconn=settings.max_connections,
+        total=settings.max_connections + MONITOR_CONNECTIONS + (ETCD_CONNECTIONS if settings.members else 0),
         hard_stop_after=settings.hard_stop_after,
         socket=ADMIN_SOCKET,
         states=FIRST_STATES,
@@ -149,7 +156,7 @@ def render(settings: Haproxy) -> str:
         with_data="\n".join(f"    {rule}" for rule in _with_data(settings.backends)),
     )
     if settings.members:
-        text += _ETCD.format(bind=settings.etcd_bind, members=_lines(settings.members))
+        text += _ETCD.format(bind=settings.etcd_bind, maxconn=ETCD_CONNECTIONS, members=_lines(settings.members))
     digest = hashlib.sha256(text.encode()).hexdigest()[:16]
     return text.replace(_FINGERPRINT, f"kubeops-{digest}")
 

@@ -39,7 +39,8 @@ def test_other_members_of_etcd_are_asked_at_a_place_of_their_own() -> None:
     """It comes last, and is none of those where clients of the API connect."""
     member = Backend("cp2", "192.0.2.12", 2379)
     text = haproxy.render(replace(BALANCER, etcd_bind="127.0.0.1:2378", members=(member,)))
-    assert "frontend etcd\n    bind 127.0.0.1:2378\n" in text
+    assert "frontend etcd\n    bind 127.0.0.1:2378\n    maxconn 4000\n" in text
+    assert "\n    maxconn 8100\n" in text.partition("\ndefaults\n")[0]
     assert text.endswith("\n    server cp2 192.0.2.12:2379\n")
     assert haproxy.listening(text) == haproxy.listening(haproxy.render(BALANCER))
 
