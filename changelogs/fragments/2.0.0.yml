@@ -150,6 +150,8 @@ minor_changes:
     newest patch release.
   - Versions - ``build_bundle`` takes containerd 2.3.9 and runc 1.5.4.
 bugfixes:
+  - Backups - snapshots could fill etcd's disk, after which every backup failed. Old snapshots are now pruned early if
+    the kubelet would evict pods, and a snapshot must leave etcd the database's size plus 384 MiB.
   - Load balancer - at ``load_balancer_max_connections``, haproxy failed keepalived's check, so the virtual address
     moved and all connections were cut. Now only further clients wait. The change reloads haproxy.
   - Nodes - a node with many pods ran out of inotify instances. ``create_cluster`` now raises lower limits to 8192

@@ -49,6 +49,7 @@ class Request:
         prove: whether to run a test restore before it gets its final name. canary: a key that it must contain.
         kubernetes_version: for the manifest, if this node runs no API server.
         completion: adds the cluster's keys to the manifest.
+        headroom: bytes that must stay free, in addition to the usual reserve.
     """
 
     directory: str
@@ -60,6 +61,7 @@ class Request:
     canary: str = ""
     kubernetes_version: str = ""
     completion: Completion | None = None
+    headroom: int = 0
 
     @classmethod
     def of(cls, options: Mapping[str, Any], completion: Completion | None = None) -> Request:
@@ -198,16 +200,21 @@ def _live_uid(gateway: Gateway) -> str:
         return ""  # the snapshot is complete, and must be kept even if the member has stopped responding
 
 
+def needed(request: Request, size: int) -> int:
+    """Return the free bytes without which a snapshot is refused. size: of the database."""
+    return (2 if request.packing else 1) * size + temporary_etcd.RESERVE + request.headroom
+
+
 def _expect_room(request: Request, size: int) -> None:
     """Refuse before the download starts, because the disk may be shared with etcd. size: of the database."""
-    free = shutil.disk_usage(request.directory).free
-    needed = (2 if request.packing else 1) * size + temporary_etcd.RESERVE
-    if free < needed:
+    free, least = shutil.disk_usage(request.directory).free, needed(request, size)
+    if free < least:
+        reserve = temporary_etcd.RESERVE + request.headroom
         both = " (needed twice, for the plain and the packed file)" if request.packing else ""
         raise Refusal(
             f"not enough disk space in {request.directory} for a snapshot",
-            seen=f"{free // 2**20} MiB are free, {needed // 2**20} are needed: {size // 2**20} for the "
-            f"database{both}, and {temporary_etcd.RESERVE // 2**20} in reserve; no snapshot was taken",
+            seen=f"{free // 2**20} MiB are free, {least // 2**20} are needed: {size // 2**20} for the "
+            f"database{both}, and {reserve // 2**20} in reserve; no snapshot was taken",
             fix="free up space there (for example with state=pruned and a lower retention), or use another directory",
             rule="no_room",
         )

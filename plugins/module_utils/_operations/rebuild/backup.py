@@ -14,7 +14,7 @@ from typing import Any
 from ..._core import files
 from ..._core.errors import KubeopsError, Refusal
 from ..._core.runner import Runner
-from ..._etcd import argspec, choice, retention, sealed, snapshot_store
+from ..._etcd import argspec, choice, disk_space, retention, sealed, snapshot_store
 from ..._etcd.gateway import Gateway
 from ..._etcd.packing import Packer
 from ..._etcd.ship import export, ship, status, unit
@@ -56,11 +56,19 @@ def run(settings: Settings, runner: Runner) -> Outcome:
             settings = {**settings, "prune": False} if gateway.get(stored.MIGRATION) else settings
         with _recording(stayed):  # frees space if the retention was lowered because the disk is full
             _prune(settings)
+        size = chosen.status.db_size
+        request = replace(snapshot_store.Request.of(settings), headroom=disk_space.headroom(directory, size))
+        if settings.get("prune", True):
+            with _recording(stayed):
+                outcome.notes.extend(disk_space.prune_early(request, size))
         try:
-            outcome.snapshot, outcome.manifest = _take(gateway, chosen, settings, runner)
+            outcome.snapshot, outcome.manifest = _take(gateway, chosen, request, settings, runner)
         except snapshot_store.UnprovenError as error:
             outcome.snapshot, outcome.manifest = error.details["snapshot"], error.details["manifest"]
             outcome.failures.append(str(error))
+        except KubeopsError as error:
+            error.seen = "; ".join(filter(None, [error.seen, *outcome.notes]))
+            raise
     # Prune before uploading: a target that hangs until systemd ends the run must not cause this disk to fill up.
     with _recording(stayed):
         _prune(settings)
@@ -70,7 +78,7 @@ def run(settings: Settings, runner: Runner) -> Outcome:
             _write_metrics(settings["metric_directory"], outcome)
     outcome.failures += dict.fromkeys(stayed)
     postdated = snapshot_store.dated(directory, settings["cluster_name"])[1]
-    outcome.notes = [*chosen.split_brain_warnings, *(snapshot_store.warning(entry.path) for entry in postdated)]
+    outcome.notes += [*chosen.split_brain_warnings, *(snapshot_store.warning(entry.path) for entry in postdated)]
     return outcome
 
 
@@ -87,7 +95,9 @@ def described(chosen: choice.Choice) -> dict[str, Any]:
     }
 
 
-def _take(gateway: Gateway, chosen: choice.Choice, settings: Settings, runner: Runner) -> tuple[str, dict[str, Any]]:
+def _take(
+    gateway: Gateway, chosen: choice.Choice, request: snapshot_store.Request, settings: Settings, runner: Runner
+) -> tuple[str, dict[str, Any]]:
     readers = audience(settings)
     seals = bool(settings["recipients"] or settings["external"] or settings["encryption"] != "none")
     own_file = lines(files.read_text(settings["encryption_file"])) if _has_age_file(settings) else []
@@ -106,7 +116,7 @@ def _take(gateway: Gateway, chosen: choice.Choice, settings: Settings, runner: R
             }
 
         packer = Packer(runner, for_snapshot if own_file else settings["encryption_file"] or for_snapshot)
-        request = snapshot_store.Request.of(settings, completion)
+        request = replace(request, completion=completion)
         return snapshot_store.take(gateway, chosen, request, argspec.source(settings, runner), packer)
 
 

@@ -55,7 +55,7 @@ def scheduled(settings: Settings, runner: Runner) -> str:
         return f"etcd {settings['cluster_name']}: skipped, because {reason}"
     outcome = backup.run({**settings, "retention": own_retention(settings)}, runner)
     if outcome.failures:
-        raise KubeopsError(" ".join(outcome.failures))
+        raise KubeopsError(" ".join([*outcome.failures, *outcome.notes]))
     removed = old_copies.on_timer(settings["old_copies"]).splitlines() if "old_copies" in settings else []
     return "\n".join([status.line(outcome.snapshot, outcome.manifest, len(outcome.shipped)), *outcome.notes, *removed])
 

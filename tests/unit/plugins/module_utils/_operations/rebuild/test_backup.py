@@ -95,6 +95,8 @@ def test_no_step_depends_on_another_and_all_that_failed_is_told(
     monkeypatch.setattr(backup.argspec, "source", lambda *_: None)
     monkeypatch.setattr(backup.export, "exported", lambda path, *_: nullcontext(path))
     monkeypatch.setattr(backup, "places", lambda *_: [])
+    monkeypatch.setattr(backup.disk_space, "headroom", lambda *_: 0)
+    monkeypatch.setattr(backup.disk_space, "prune_early", lambda *_: [])
     monkeypatch.setattr(backup.argspec, "gateways", lambda *_: [])
     monkeypatch.setattr(snapshot_store, "turn", lambda *_: held("turn"))
     monkeypatch.setattr(snapshot_store, "reachable", lambda *_: held("reach"))
