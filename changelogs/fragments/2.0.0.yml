@@ -18,6 +18,8 @@ release_summary: |
 
   The porting guide below has the details, and the changes that affect only some users.
 breaking_changes:
+  - Drains - a pod with a ``terminationGracePeriodSeconds`` above one hour is refused, unless
+    ``upgrade_cluster_drain_timeout`` or ``remove_node_drain_timeout`` is at least as long.
   - AWX - without ``etcd_backup_recipients`` or a mounted ``kubeops_output_directory``, only the nodes have the backup
     key. ``backup_etcd`` then uploads its copy but fails, and ``create_cluster`` refuses to set up uploads or a new
     cluster with external etcd. Existing timers keep running.
@@ -150,6 +152,10 @@ minor_changes:
     newest patch release.
   - Versions - ``build_bundle`` takes containerd 2.3.9 and runc 1.5.4.
 bugfixes:
+  - Drains - a pod without a controller or with an ``emptyDir`` was evicted if it arrived after the check. Such a pod is
+    now never evicted without consent. Terminating pods no longer stop the run, and the drain waits for Jobs and CI pods.
+  - Drains - a run was refused if there was no moment at which every PodDisruptionBudget allowed an eviction.
+  - Drains - a pod that was still within its termination grace period failed the drain after the timeout.
   - API - a server error or an interrupted response ended the run. Requests are now repeated if that is safe.
   - Adoption - the plan did not name every setting that a node loses, and a change of kube-proxy's settings dropped
     manual edits of its DaemonSet.

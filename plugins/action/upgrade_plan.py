@@ -87,6 +87,7 @@ SPEC: dict[str, Any] = {
     "drain": {"type": "bool", "default": True},
     "delete_empty_dir": {"type": "bool", "default": False},
     "evict_unmanaged": {"type": "bool", "default": False},
+    "drain_timeout": {"type": "int", "default": 300},
     "release_data": {"type": "dict", "default": {}},
     "etcd_upgrade": {"type": "bool", "default": True},
     "unpin_etcd": {"type": "bool", "default": False},
@@ -242,8 +243,10 @@ def limits(given: Mapping[str, Any]) -> Limits:
 
 
 def accepted(given: Mapping[str, Any]) -> Accepted | None:
-    """What drains may delete; None if nodes are not drained."""
-    return Accepted(given["delete_empty_dir"], given["evict_unmanaged"]) if given["drain"] else None
+    """What drains may delete, and how long they wait; None if nodes are not drained."""
+    if not given["drain"]:
+        return None
+    return Accepted(given["delete_empty_dir"], given["evict_unmanaged"], given["drain_timeout"])
 
 
 def bundle_versions(manifest: Mapping[str, Any]) -> list[str]:

@@ -19,6 +19,11 @@ description:
     and pods with data in an emptyDir. A pod accepts these losses with the cluster autoscaler's annotations
     C(cluster-autoscaler.kubernetes.io/safe-to-evict) and
     C(cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes).
+  - It never evicts a pod with a loss that is not accepted, even if the pod arrives after this check. If the pod's
+    C(restartPolicy) is not C(Always) and it is not older than O(timeout), the module does not refuse. It cordons the
+    node and waits for the pod to finish.
+  - The drain continues after O(timeout) while a pod terminates within its grace period. A grace period that exceeds
+    both one hour and O(timeout) is refused.
   - A budget is not refused if a custom resource owns it or its pod, as with Longhorn, CloudNativePG and Rook. Such
     operators release the pod after the cordon, so the module cordons the node and waits.
   - A drain ends when the pods that it began with are gone. A replacement that returns to the node, because it tolerates
@@ -90,6 +95,7 @@ options:
   settle_timeout:
     description:
       - Seconds to wait for blockers that may clear, such as a replica that is not Ready yet, with O(state=drainable).
+      - A PodDisruptionBudget that is used up only for a part of this time does not block.
     type: int
     default: 60
   removing:
@@ -320,7 +326,9 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
 
 
 def _accepted(params: dict[str, Any]) -> predict.Accepted:
-    return predict.Accepted(params["delete_empty_dir"], params["evict_unmanaged"])
+    return predict.Accepted(
+        params["delete_empty_dir"], params["evict_unmanaged"], params["timeout"], params["grace_period"]
+    )
 
 
 def _require_drainable(
@@ -337,9 +345,17 @@ def _require_drainable(
     accepted = _accepted(params)
     protected = () if params["abandon_local_volumes"] else params["removing"]
 
+    used_up: list[set[str]] = []
+
     def predicted() -> tuple[predict.Seen, list[predict.Blocker]]:
         seen = read.observe(client)
-        return seen, [*predict.blockers(seen, batches, accepted), *predict.stranded(seen, protected)]
+        found = [*predict.blockers(seen, batches, accepted), *predict.stranded(seen, protected)]
+        # In a busy cluster, some budget is used up at any moment. Only one that is used up in every read blocks.
+        used_up.append({blocker.used_up for blocker in found})
+        always = used_up[0].intersection(*used_up)
+        return seen, [
+            blocker for blocker in found if not blocker.used_up or blocker.used_up in always or blocker.awaited
+        ]
 
     def decided(result: tuple[predict.Seen, list[predict.Blocker]]) -> bool:
         return not result[1] or any(blocker.awaited or not blocker.passing for blocker in result[1])
@@ -431,10 +447,12 @@ def _record(module: AnsibleModule, client: api.ApiClient, names: list[str]) -> t
 def _drained(module: AnsibleModule, client: api.ApiClient, names: list[str], waits: list[str]) -> dict[str, Any]:
     params = module.params
     pods = {node: read.to_evict(client, node) for node in (read.node(client, name) for name in names)}
-    plans = {node.name: plan.drain(node, leaving) for node, leaving in pods.items()}
+    accepted = _accepted(params)
+    spared = {pod.key for leaving in pods.values() for pod in leaving if predict.losses(pod, accepted)}
+    plans = {node.name: plan.drain(node, leaving, spared) for node, leaving in pods.items()}
     warnings = waits + _await_conditions(module, client, names, fresh=True)
     recorded = _record(module, client, names)
-    limits = act.Limits(params["grace_period"], float(params["timeout"]))
+    limits = act.Limits(params["grace_period"], float(params["timeout"]), accepted)
     due = () if module.check_mode else names
     drained = {name: act.drain(client, name, params["reason"], limits, params["beside"]) for name in due}
     warnings += [predict.came_back(name, result.returned) for name, result in drained.items() if result.returned]

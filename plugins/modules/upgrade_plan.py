@@ -79,6 +79,11 @@ options:
     description: Whether nodes are drained. Without it, there is no gate V(gate.drain).
     type: bool
     default: true
+  drain_timeout:
+    description: As O(kubeops.cluster.node_drain#module:timeout).
+    type: int
+    default: 300
+    version_added: 2.0.0
   delete_empty_dir:
     description: As O(kubeops.cluster.node_drain#module:delete_empty_dir).
     type: bool

@@ -61,6 +61,9 @@ argument_specs:
         description: >-
           Whether nodes are drained, and the plan checks that they can be. Defaults to C(upgrade_cluster_drain), or else
           true.
+      upgrade_cluster_drain_timeout:
+        type: int
+        description: Seconds to wait for the drain of one node.
       upgrade_cluster_delete_empty_dir:
         type: bool
         description: >-

@@ -45,6 +45,7 @@
     canary: "{{ __plan_upgrade_canary }}"
     groups: "{{ __plan_upgrade_groups }}"
     drain: "{{ __plan_upgrade_drain }}"
+    drain_timeout: "{{ __plan_upgrade_drain_timeout }}"
     delete_empty_dir: "{{ __plan_upgrade_delete_empty_dir }}"
     evict_unmanaged: "{{ __plan_upgrade_evict_unmanaged }}"
     end_of_life: "{{ plan_upgrade_end_of_life }}"

@@ -10,6 +10,7 @@ __plan_upgrade_max_unavailable: "{{ upgrade_cluster_max_unavailable | default(0)
 __plan_upgrade_canary: "{{ upgrade_cluster_canary | default(0) }}"
 __plan_upgrade_groups: "{{ upgrade_cluster_groups | default([]) }}"
 __plan_upgrade_drain: "{{ upgrade_cluster_drain | default(true) }}"
+__plan_upgrade_drain_timeout: "{{ upgrade_cluster_drain_timeout | default(300) }}"
 __plan_upgrade_delete_empty_dir: "{{ upgrade_cluster_delete_empty_dir | default(false) }}"
 __plan_upgrade_evict_unmanaged: "{{ upgrade_cluster_evict_unmanaged | default(false) }}"
 __plan_upgrade_etcd: "{{ upgrade_cluster_etcd | default(true) }}"

@@ -67,6 +67,7 @@
     state: drainable
     delete_empty_dir: "{{ remove_node_delete_empty_dir }}"
     evict_unmanaged: "{{ remove_node_evict_unmanaged }}"
+    timeout: "{{ remove_node_drain_timeout }}"
     removing: "{{ __remove_node.turns | selectattr('registered') | map(attribute='node') | list }}"
     abandon_local_volumes: "{{ remove_node_abandon_local_volumes }}"
     wait_for: "{{ remove_node_wait_for }}"

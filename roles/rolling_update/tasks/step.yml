@@ -37,6 +37,7 @@
     batches: "{{ __rolling_update_options.batches }}"
     delete_empty_dir: "{{ upgrade_cluster_delete_empty_dir }}"
     evict_unmanaged: "{{ upgrade_cluster_evict_unmanaged }}"
+    timeout: "{{ upgrade_cluster_drain_timeout }}"
     wait_for: "{{ upgrade_cluster_wait_for }}"
     wait_timeout: "{{ upgrade_cluster_wait_timeout }}"
   vars:

@@ -145,7 +145,7 @@ def _applications(api: state.ClusterState, *, with_capacity: bool) -> dict[str, 
         "selinux_conflicts": _selinux_conflicts(api, pods, volumes),
         "pod_networks": compatibility.installed(pods),
         "evicted_pods": dict(Counter(filter(None, map(_drained, pods)))),
-        "drain": drain_facts.summary(api.nodes(), pods, budgets, needed, grace(api, api.nodes())),
+        "drain": drain_facts.summary(api.nodes(), pods, budgets, needed, grace(api, api.nodes()), now=clock.now()),
         **({"capacity": capacity.summary(api.nodes(), pods, budgets, volumes)} if with_capacity else {}),
     }
 

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import operator
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
-from ..._core import clock
+from ..._core import clock, timestamps
 from ..._core.errors import KubeopsError
 from ..api import MERGE_PATCH, ApiClient, object_path
 from . import extended, extended_guard, model, plan, predict, read
@@ -18,6 +18,8 @@ from .last_replicas import LastReplicas
 POLL_SECONDS = 1.0
 # A StatefulSet creates a replacement only after the old pod is gone.
 RETURN_SECONDS = 2.0
+# After the grace period, the kubelet still has to kill the containers and unmount the volumes.
+CLEANUP_SECONDS = 30.0
 
 
 class DrainTimeoutError(KubeopsError):
@@ -32,11 +34,14 @@ class Limits:
     unable to start while the old pod runs, for example because they share a volume. It waits to the end if a node that
     is down has taken another replica. Operators wait for a switchover for at most a quarter of the timeout.
 
-    If a node that has gone down meanwhile is in the way at the end, the drain is extended once.
+    If a node that has gone down meanwhile is in the way at the end, the drain is extended once. It is also extended
+    while a pod terminates within its grace period, and then by half of the timeout: a budget may be waiting for that
+    pod's replacement.
     """
 
     grace: int = -1
     timeout: float = 300.0
+    accepted: predict.Accepted = field(default_factory=predict.Accepted)
 
 
 @dataclass(frozen=True)
@@ -82,44 +87,77 @@ def evict_all(api: ApiClient, found: model.Node, limits: Limits, beside: Iterabl
 
     Like kubectl drain, it follows them by UID (waitForDelete in k8s.io/kubectl/pkg/drain/drain.go): a replacement may
     return to the node, even with the same name. beside: nodes that other tasks drain at the same time.
+
+    A pod with a loss that is not accepted has to end by itself. It is not evicted even then, because its creator may
+    still have to read its result.
     """
     name, first = found.name, read.to_evict(api, found)
     due = {pod.uid for pod in first}
     served: set[str] = set()
     draining, began = {name, *beside}, clock.monotonic()
     patience = began + limits.timeout / 2 if read.takers(api, draining) else began
-    gone: dict[str, None] = {}
+    gone: dict[str, float] = {}
+    spared: set[str] = set()
     refused: dict[str, str] = {}
     switching = read.switchovers(api, draining, first)
     last = LastReplicas(api, draining, patience)
+    longest, half = predict.longest_grace(limits.timeout), limits.timeout / 2
 
     def evict_round() -> list[model.Pod]:
         present = read.leaving(api, name)
         late = plan.latecomers(present, due, served)
         due.update(pod.uid for pod in late)
         served.update(map(plan.controller, late))
-        left = [pod for pod in present if pod.uid in due]
+        left = [pod for pod in present if pod.uid in due and not (pod.finished and pod.uid in spared)]
         here = [pod for pod in left if not pod.deleting]
         # A replacement that came back stays, so it serves as well as one on another node.
         serving = {pod.workload for pod in present if pod.uid not in due and pod.ready and not pod.deleting}
         kept = last.kept(here, serving)
         if switching and clock.monotonic() < began + limits.timeout / 4:
             kept.update(plan.possible_operators(here, read.unfinished(api, switching, draining)))
+        lossy = {pod.key: reason for pod in here if (reason := _unaccepted(pod, limits.accepted))}
+        spared.update(pod.uid for pod in here if pod.key in lossy)
+        kept.update(lossy)
         refused.clear()
         refused.update({pod.key: kept.get(pod.key) or evict(api, pod, limits.grace) for pod in here})
-        gone.update(dict.fromkeys(pod.key for pod in left if not refused.get(pod.key)))
+        for pod in left:
+            if not (refused.get(pod.key) or (pod.deleting and pod.uid in spared)):
+                gone.setdefault(pod.key, clock.monotonic())
         return left
+
+    def terminating(pods: Sequence[model.Pod]) -> bool:
+        # A pod that the last round has evicted was read before it had a deletionTimestamp.
+        evicted = (gone[pod.key] for pod in pods if pod.key in gone and not pod.deleting)
+        return any(clock.monotonic() < at + CLEANUP_SECONDS for at in evicted) or _in_grace(api, pods, longest)
 
     left = clock.watch(evict_round, operator.not_, limits.timeout, POLL_SECONDS)
     if left and (grace := read.grace_of_drain(api, name)):
-        more = grace + limits.timeout / 2
+        more = grace + half
         left = clock.watch(evict_round, operator.not_, more, POLL_SECONDS)
         limits = replace(limits, timeout=limits.timeout + more)
+    while terminating(left):
+        clock.watch(evict_round, lambda pods: not terminating(pods), longest, POLL_SECONDS)
+        left = clock.watch(evict_round, operator.not_, half, POLL_SECONDS)
     if left:
         budgets = read.budgets_in(api, {pod.namespace for pod in left})
         fixes = [last.needed[pod.key].fix for pod in left if pod.key in last.needed and not pod.deleting]
         raise _timed_out(name, left, refused, budgets, limits, fixes)
     return Drained(list(gone), _returned(api, name, first))
+
+
+def _unaccepted(pod: model.Pod, accepted: predict.Accepted) -> str:
+    """Say why a pod is not evicted; empty if its eviction loses nothing that the user wants to keep."""
+    lost = ", and ".join(loss.message for loss in predict.losses(pod, accepted))
+    return lost and f"it is still running, and was not evicted because {lost}"
+
+
+def _in_grace(api: ApiClient, pods: Iterable[model.Pod], longest: float) -> bool:
+    """Tell whether a pod is terminating within its grace period, and has at most longest seconds left."""
+    ends = [timestamps.moment(pod.grace_ends) for pod in pods if pod.deleting]
+    if not ends:
+        return False
+    now = read.server_time(api)
+    return any(-CLEANUP_SECONDS < (end - now).total_seconds() <= longest + CLEANUP_SECONDS for end in ends)
 
 
 def _returned(api: ApiClient, name: str, evicted: Iterable[model.Pod]) -> list[str]:
@@ -159,10 +197,11 @@ def _timed_out(
     else:
         first = "resolve what keeps each pod on the node"
     fix = "; ".join(fixes) or f"{first}, or raise the drain timeout, then run again"
+    accept = dict.fromkeys(loss.fix for pod in left for loss in predict.losses(pod, limits.accepted))
     return DrainTimeoutError(
         f"{name} could not be drained within {limits.timeout:g} s",
         seen="; ".join(reasons),
-        fix=f"{fix}. No pod was deleted by force",
+        fix=f"{'; '.join((fix, *accept))}. No pod was deleted by force",
         details={"blocking": [pod.key for pod in left]},
     )
 

@@ -7,8 +7,10 @@ from __future__ import annotations
 
 import dataclasses
 from collections.abc import Iterable, Mapping
+from datetime import datetime
 from typing import Any
 
+from ..._core import timestamps
 from . import model, predict
 from .down_nodes import Needed
 from .predict import Seen
@@ -18,7 +20,13 @@ _DEFAULTS = {field.name: field.default for field in dataclasses.fields(model.Pod
 
 
 def summary(
-    nodes: Items, pods: Items, budgets: Items, needed: Iterable[Needed] = (), grace: Mapping[str, int] | None = None
+    nodes: Items,
+    pods: Items,
+    budgets: Items,
+    needed: Iterable[Needed] = (),
+    grace: Mapping[str, int] | None = None,
+    *,
+    now: datetime | None = None,
 ) -> dict[str, Any]:
     """Summarize nodes, budgets, pods that could block a drain, and pods that are their workload's only replica."""
     known = [model.budget(item) for item in budgets]
@@ -31,11 +39,13 @@ def summary(
         "sole": [{"pod": pod.key, "node": pod.node, "owner": pod.owner} for pod in predict.sole(found)],
         "needed": [dataclasses.asdict(entry) for entry in needed],
         "grace": dict(grace or {}),
+        "now": now.isoformat() if now else "",
     }
 
 
 def _matters(pod: model.Pod, budgets: model.Budgets) -> bool:
-    return not pod.owner or bool(pod.empty_dirs or pod.extended or budgets.covering(pod))
+    slow = pod.grace_seconds > predict.LONGEST_GRACE_SECONDS
+    return not pod.owner or slow or bool(pod.empty_dirs or pod.extended or budgets.covering(pod))
 
 
 def _brief(pod: model.Pod) -> dict[str, Any]:
@@ -51,6 +61,7 @@ def seen(data: Mapping[str, Any]) -> Seen:
         budgets=tuple(model.Budget(**entry) for entry in data["budgets"]),
         needed=tuple(Needed(**entry) for entry in data.get("needed", ())),
         grace=data.get("grace", {}),
+        now=timestamps.moment(data["now"]) if data.get("now") else None,
     )
 
 

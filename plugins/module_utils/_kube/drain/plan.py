@@ -11,13 +11,14 @@ from collections.abc import Collection, Iterable, Sequence
 from ..._core.plan import Plan, Step
 from .model import Budget, Node, Pod
 
-CORDON, EVICT, UNCORDON = "cordon", "evict", "uncordon"
+CORDON, EVICT, WAIT, UNCORDON = "cordon", "evict", "wait", "uncordon"
 
 
-def drain(node: Node, leaving: Sequence[Pod]) -> Plan:
-    """Cordon the node unless it is unschedulable, then evict the remaining pods."""
+def drain(node: Node, leaving: Sequence[Pod], spared: Collection[str] = ()) -> Plan:
+    """Cordon the node unless it is unschedulable, then evict its pods. spared: keys of pods that it only waits for."""
     steps = [] if node.unschedulable else [Step(CORDON, node.name, "it is schedulable")]
-    steps += [Step(EVICT, pod.key, f"it runs on {node.name}") for pod in leaving]
+    steps += [Step(EVICT, pod.key, f"it runs on {node.name}") for pod in leaving if pod.key not in spared]
+    steps += [Step(WAIT, pod.key, f"it has to finish on {node.name}") for pod in leaving if pod.key in spared]
     return _plan(node, steps, unschedulable=True, pods=leaving)
 
 
@@ -27,7 +28,8 @@ def latecomers(pods: Iterable[Pod], due: Collection[str], served: Collection[str
     due: UIDs of the pods that the drain evicts. served: controllers that have had latecomers. Each gets one turn,
     because another scheduler may ignore cordons.
     """
-    return [pod for pod in pods if not (pod.uid in due or pod.ignores_cordon or controller(pod) in served)]
+    new = (pod for pod in pods if not (pod.uid in due or pod.finished))
+    return [pod for pod in new if not (pod.ignores_cordon or controller(pod) in served)]
 
 
 def controller(pod: Pod) -> str:

@@ -9,11 +9,14 @@ https://kubernetes.io/docs/concepts/scheduling-eviction/api-eviction/#how-api-in
 
 from __future__ import annotations
 
+import math
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from datetime import datetime
 from typing import Any
 
+from ..._core import timestamps
 from ..._core.finding import ERROR, WARNING, Finding, some
 from .down_nodes import Needed
 from .model import Budget, Budgets, Node, Pod, leaving
@@ -28,6 +31,10 @@ SEVERAL_BUDGETS = "drain.several_budgets"
 EXTENDED = "drain.extended_resources"
 LOCAL_VOLUME = "drain.local_volume"
 NODE_DOWN = "drain.node_down"
+GRACE_PERIOD = "drain.grace_period"
+# A grace period may be days long, and the run holds the cluster's lock and a cordoned node while it waits. An hour
+# covers the usual CI runners and queue workers. A longer drain timeout raises this limit.
+LONGEST_GRACE_SECONDS = 3600
 RELEASE = "the drain cordons the node and waits for its release"
 STAYS = "stays during the maintenance, like a DaemonSet pod, and is down while the node is"
 NO_SWITCHOVER = (
@@ -42,10 +49,12 @@ class Blocker(Finding):
     """A reason why a node cannot be drained. It is a warning if it may clear by itself, when pods become ready.
 
     awaited: the node that causes it, if that has only just gone down.
+    used_up: the budget that causes it, if that allows evictions again when its pods are ready.
     """
 
     pod: str = ""
     awaited: str = ""
+    used_up: str = ""
 
     @property
     def passing(self) -> bool:
@@ -60,15 +69,23 @@ class Blocker(Finding):
 
 @dataclass(frozen=True)
 class Accepted:
-    """The losses that the user accepts."""
+    """The losses and waits that the user accepts.
+
+    timeout: seconds for the drain of one node. grace: termination grace period in seconds, -1 for the pod's own.
+    """
 
     empty_dir: bool = False
     unmanaged: bool = False
+    timeout: float = math.inf
+    grace: int = -1
 
 
 @dataclass(frozen=True)
 class Seen:
-    """The cluster as far as a drain is concerned. grace: seconds to wait for each node that has just gone down."""
+    """The cluster as far as a drain is concerned.
+
+    grace: seconds to wait for each node that has just gone down. now: when it was read, by the control plane's clock.
+    """
 
     nodes: tuple[Node, ...]
     pods: tuple[Pod, ...]
@@ -76,6 +93,7 @@ class Seen:
     volumes: tuple[Volume, ...] = ()
     needed: tuple[Needed, ...] = ()
     grace: Mapping[str, int] = field(default_factory=dict)
+    now: datetime | None = None
 
 
 @dataclass(frozen=True)
@@ -99,7 +117,10 @@ def blockers(seen: Seen, batches: Sequence[Sequence[str]], accepted: Accepted) -
     for batch in batches:
         pods = [pod for __, pod in sorted(entry for name in set(batch) for entry in on_node.get(name, ()))]
         for pod in pods:
-            found += _losses(pod, accepted)
+            lost = losses(pod, accepted)
+            if lost and _may_finish(pod, seen.now, accepted.timeout):
+                continue
+            found += [*lost, *_long_grace(pod, accepted)]
             found += _budgets(pod, budgets.covering(pod), lacking)
         found += _together(seen.nodes, batch, budgets.guarded(pods), taken)
         found += _without_devices(batch, budgets.guarded(pod for pod in pods if pod.extended), free)
@@ -229,6 +250,35 @@ def _cannot_be_spared(entry: Needed, grace: Collection[str]) -> Blocker:
     return Blocker(NODE_DOWN, level, message, entry.fix, (entry.node,), pod=entry.pod, awaited=awaited)
 
 
+def losses(pod: Pod, accepted: Accepted) -> list[Blocker]:
+    """Return what evicting the pod would lose without the user's consent. No drain evicts such a pod."""
+    return [] if pod.finished or pod.deleting else list(_losses(pod, accepted))
+
+
+def longest_grace(timeout: float) -> float:
+    """Return the longest grace period that a drain with this timeout waits for."""
+    return max(timeout, LONGEST_GRACE_SECONDS)
+
+
+def _may_finish(pod: Pod, now: datetime | None, timeout: float) -> bool:
+    """Whether the drain can expect the pod to end by itself. One that is older than the timeout may run for days."""
+    if not (pod.ends_by_itself and pod.created and now):
+        return False
+    return (now - timestamps.moment(pod.created)).total_seconds() <= timeout
+
+
+def _long_grace(pod: Pod, accepted: Accepted) -> Iterator[Blocker]:
+    seconds, longest = pod.grace_seconds if accepted.grace < 0 else accepted.grace, longest_grace(accepted.timeout)
+    if seconds > longest and not pod.deleting:
+        yield _blocker(
+            GRACE_PERIOD,
+            pod,
+            f"pod {pod.key} on {pod.node} may take {seconds} s to terminate, but a drain waits at most {longest:.0f} s",
+            f"lower its terminationGracePeriodSeconds, or set upgrade_cluster_drain_timeout to {seconds} (for "
+            "removals: remove_node_drain_timeout)",
+        )
+
+
 def _losses(pod: Pod, accepted: Accepted) -> Iterator[Blocker]:
     if not (pod.owner or pod.safe_to_evict or accepted.unmanaged):
         yield _blocker(
@@ -271,7 +321,8 @@ def _no_disruption(pod: Pod, budget: Budget) -> Iterator[Blocker]:
     what = f"PodDisruptionBudget {budget.key} does not allow the eviction of pod {pod.key} on {pod.node}"
     if budget.desired < budget.expected:
         message = f"{what} now: {budget.healthy} pods are healthy, and it requires {budget.desired} to remain"
-        yield _blocker(DEADLOCK, pod, message, "repair the workload's pods that are not Ready", passing=True)
+        fix = "repair the workload's pods that are not Ready"
+        yield replace(_blocker(DEADLOCK, pod, message, fix, passing=True), used_up=budget.key)
     elif not budget.manager(pod):
         message = f"{what}: it requires {budget.desired} of {budget.expected} pods to be healthy at all times"
         yield _blocker(DEADLOCK, pod, message, "add a replica, or relax the PodDisruptionBudget during the maintenance")

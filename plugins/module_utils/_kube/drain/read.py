@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from datetime import datetime
 from email.utils import parsedate_to_datetime
 from functools import partial
 from itertools import islice
@@ -44,7 +45,14 @@ def observe(api: ApiClient) -> Seen:
         volumes=tuple(storage.local_volumes(volumes, nodes, pods)),
         needed=tuple(needed_in_cluster(api, nodes, pods, volumes, budgets)),
         grace=grace(api, nodes),
+        now=server_time(api),
     )
+
+
+def server_time(api: ApiClient) -> datetime:
+    """Read the API server's clock, which dates the objects."""
+    date = api.persistently("GET", "/version", None, {}).headers.get("date")
+    return parsedate_to_datetime(date) if date else clock.now()
 
 
 def grace(api: ApiClient, nodes: Iterable[storage.Item]) -> dict[str, int]:
@@ -52,8 +60,7 @@ def grace(api: ApiClient, nodes: Iterable[storage.Item]) -> dict[str, int]:
     down = [item for item in nodes if not api_object.is_ready(item)]
     if not down:
         return {}
-    date = api.persistently("GET", "/version", None, {}).headers.get("date")
-    now = parsedate_to_datetime(date) if date else clock.now()
+    now = server_time(api)
     return {item["metadata"]["name"]: left for item in down if (left := down_nodes.grace_left(item, now))}
 
 
@@ -99,7 +106,7 @@ def surely_drainable(api: ApiClient, names: Collection[str], accepted: predict.A
     pods = [pod for name in names for pod in leaving(api, name)]
     budgets = budgets_in(api, {pod.namespace for pod in pods})
     needed = needed_among(api, list(_pods_of_degraded_sets(api, pods)))
-    seen = Seen(tuple(takers(api, names)), tuple(pods), tuple(budgets), needed=tuple(needed))
+    seen = Seen(tuple(takers(api, names)), tuple(pods), tuple(budgets), needed=tuple(needed), now=server_time(api))
     found = predict.blockers(seen, [list(names)], accepted)
     doubt = not all(blocker.passing for blocker in found) or predict.depends_on_other_pods(seen)
     return not (doubt or (found and grace(api, api.each(NODES))))
@@ -120,8 +127,8 @@ def leaving(api: ApiClient, name: str) -> list[model.Pod]:
 
 
 def remaining(api: ApiClient, found: model.Node) -> list[model.Pod]:
-    """Read the pods that keep a cordoned node from being drained: not those that came back."""
-    return [pod for pod in leaving(api, found.name) if not pod.came_back(found)]
+    """Read the pods that keep a cordoned node from being drained: not those that finished or came back."""
+    return [pod for pod in leaving(api, found.name) if not (pod.finished or pod.came_back(found))]
 
 
 def to_evict(api: ApiClient, found: model.Node) -> list[model.Pod]:

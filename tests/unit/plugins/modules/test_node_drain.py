@@ -35,7 +35,7 @@ def test_what_refuses(monkeypatch: pytest.MonkeyPatch, state: str, found: predic
     monkeypatch.setattr(node_drain.read, "observe", lambda _client: found)
     client: Any = None
     options = {"state": state, "delete_empty_dir": False, "evict_unmanaged": False, "settle_timeout": -1}
-    options |= {"removing": [], "abandon_local_volumes": False}
+    options |= {"removing": [], "abandon_local_volumes": False, "timeout": 300, "grace_period": -1}
     module: Any = SimpleNamespace(params=options, check_mode=False)
     if refused:
         with pytest.raises(Refusal, match="nothing was cordoned"):

@@ -135,9 +135,10 @@ Install = Callable[[Server], Server]
 
 @pytest.fixture(name="install")
 def server_installer(monkeypatch: pytest.MonkeyPatch) -> Install:
-    ticks = count()
+    ticks, now = count(), clock.now()
     monkeypatch.setattr(time, "sleep", lambda _seconds: None)
     monkeypatch.setattr(clock, "monotonic", lambda: next(ticks) / 1000)
+    monkeypatch.setattr(clock, "now", lambda: now)
     for module in (api, state):
         monkeypatch.setattr(module, "admin", lambda: nullcontext(CLIENT))
     monkeypatch.setattr(upgrade, "_etcd", dict)
@@ -160,7 +161,7 @@ def drain(server: Server) -> Any:
     options = {
         "batches": [["node-2"]], "beside": [], "reason": "test", "delete_empty_dir": True, "evict_unmanaged": False,
         "grace_period": -1, "timeout": 60, "settle_timeout": 0, "removing": [], "abandon_local_volumes": False,
-        "wait_for": None, "wait_timeout": 0, "extended_resources": True, "pod_network": True,
+        "wait_for": None, "wait_timeout": 0, "extended_resources": True, "pod_network": True, "report_offline": False,
     }  # fmt: skip
     seen = []
     for wanted in ("drainable", "drained", "schedulable"):
