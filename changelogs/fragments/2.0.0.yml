@@ -18,8 +18,6 @@ release_summary: |
 
   The porting guide below has the details, and the changes that affect only some users.
 breaking_changes:
-  - Drains - a pod with a ``terminationGracePeriodSeconds`` above one hour is refused, unless
-    ``upgrade_cluster_drain_timeout`` or ``remove_node_drain_timeout`` is at least as long.
   - AWX - without ``etcd_backup_recipients`` or a mounted ``kubeops_output_directory``, only the nodes have the backup
     key. ``backup_etcd`` then uploads its copy but fails, and ``create_cluster`` refuses to set up uploads or a new
     cluster with external etcd. Existing timers keep running.

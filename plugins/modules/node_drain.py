@@ -22,8 +22,7 @@ description:
   - It never evicts a pod with a loss that is not accepted, even if the pod arrives after this check. If the pod's
     C(restartPolicy) is not C(Always) and it is not older than O(timeout), the module does not refuse. It cordons the
     node and waits for the pod to finish.
-  - The drain continues after O(timeout) while a pod terminates within its grace period. A grace period that exceeds
-    both one hour and O(timeout) is refused.
+  - The drain continues after O(timeout) while a pod terminates within a grace period that ends in at most an hour.
   - A budget is not refused if a custom resource owns it or its pod, as with Longhorn, CloudNativePG and Rook. Such
     operators release the pod after the cordon, so the module cordons the node and waits.
   - A drain ends when the pods that it began with are gone. A replacement that returns to the node, because it tolerates
@@ -326,9 +325,7 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
 
 
 def _accepted(params: dict[str, Any]) -> predict.Accepted:
-    return predict.Accepted(
-        params["delete_empty_dir"], params["evict_unmanaged"], params["timeout"], params["grace_period"]
-    )
+    return predict.Accepted(params["delete_empty_dir"], params["evict_unmanaged"], params["timeout"])
 
 
 def _require_drainable(

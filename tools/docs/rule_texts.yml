@@ -73,7 +73,6 @@ dns_no_answer: names cannot be resolved with the cluster DNS
 drain.budget_batch: the batch evicts more pods than a PodDisruptionBudget allows, and no other node can run them
 drain.budget_deadlock: a PodDisruptionBudget does not allow the eviction of a pod
 drain.extended_resources: evicted pods need extended resources, such as GPUs, that other nodes do not have
-drain.grace_period: a pod's termination grace period is longer than a drain waits
 drain.local_volume: a bound PersistentVolume exists only on the nodes that are drained
 drain.node_down: a workload cannot spare a pod, because another of its replicas is on a node that is down
 duplicate_manifests: a static pod has several manifests

@@ -20,6 +20,9 @@ POLL_SECONDS = 1.0
 RETURN_SECONDS = 2.0
 # After the grace period, the kubelet still has to kill the containers and unmount the volumes.
 CLEANUP_SECONDS = 30.0
+# A grace period may be days long, and the run holds the cluster's lock and a cordoned node while it waits. An hour
+# covers the usual CI runners and queue workers. A pod with a longer one gets only the drain's timeout.
+LONGEST_GRACE_SECONDS = 3600
 
 
 class DrainTimeoutError(KubeopsError):
@@ -101,7 +104,7 @@ def evict_all(api: ApiClient, found: model.Node, limits: Limits, beside: Iterabl
     refused: dict[str, str] = {}
     switching = read.switchovers(api, draining, first)
     last = LastReplicas(api, draining, patience)
-    longest, half = predict.longest_grace(limits.timeout), limits.timeout / 2
+    half = limits.timeout / 2
 
     def evict_round() -> list[model.Pod]:
         present = read.leaving(api, name)
@@ -128,7 +131,7 @@ def evict_all(api: ApiClient, found: model.Node, limits: Limits, beside: Iterabl
     def terminating(pods: Sequence[model.Pod]) -> bool:
         # A pod that the last round has evicted was read before it had a deletionTimestamp.
         evicted = (gone[pod.key] for pod in pods if pod.key in gone and not pod.deleting)
-        return any(clock.monotonic() < at + CLEANUP_SECONDS for at in evicted) or _in_grace(api, pods, longest)
+        return any(clock.monotonic() < at + CLEANUP_SECONDS for at in evicted) or _in_grace(api, pods)
 
     left = clock.watch(evict_round, operator.not_, limits.timeout, POLL_SECONDS)
     if left and (grace := read.grace_of_drain(api, name)):
@@ -136,7 +139,7 @@ def evict_all(api: ApiClient, found: model.Node, limits: Limits, beside: Iterabl
         left = clock.watch(evict_round, operator.not_, more, POLL_SECONDS)
         limits = replace(limits, timeout=limits.timeout + more)
     while terminating(left):
-        clock.watch(evict_round, lambda pods: not terminating(pods), longest, POLL_SECONDS)
+        clock.watch(evict_round, lambda pods: not terminating(pods), LONGEST_GRACE_SECONDS, POLL_SECONDS)
         left = clock.watch(evict_round, operator.not_, half, POLL_SECONDS)
     if left:
         budgets = read.budgets_in(api, {pod.namespace for pod in left})
@@ -151,13 +154,13 @@ def _unaccepted(pod: model.Pod, accepted: predict.Accepted) -> str:
     return lost and f"it is still running, and was not evicted because {lost}"
 
 
-def _in_grace(api: ApiClient, pods: Iterable[model.Pod], longest: float) -> bool:
-    """Tell whether a pod is terminating within its grace period, and has at most longest seconds left."""
+def _in_grace(api: ApiClient, pods: Iterable[model.Pod]) -> bool:
+    """Tell whether a pod is terminating within a grace period that is worth waiting for."""
     ends = [timestamps.moment(pod.grace_ends) for pod in pods if pod.deleting]
     if not ends:
         return False
     now = read.server_time(api)
-    return any(-CLEANUP_SECONDS < (end - now).total_seconds() <= longest + CLEANUP_SECONDS for end in ends)
+    return any(-CLEANUP_SECONDS < (end - now).total_seconds() <= LONGEST_GRACE_SECONDS for end in ends)
 
 
 def _returned(api: ApiClient, name: str, evicted: Iterable[model.Pod]) -> list[str]:

@@ -44,8 +44,7 @@ def summary(
 
 
 def _matters(pod: model.Pod, budgets: model.Budgets) -> bool:
-    slow = pod.grace_seconds > predict.LONGEST_GRACE_SECONDS
-    return not pod.owner or slow or bool(pod.empty_dirs or pod.extended or budgets.covering(pod))
+    return not pod.owner or bool(pod.empty_dirs or pod.extended or budgets.covering(pod))
 
 
 def _brief(pod: model.Pod) -> dict[str, Any]:

@@ -26,14 +26,13 @@ HOSTNAME = "kubernetes.io/hostname"
 REPELLING_EFFECTS = ("NoSchedule", "NoExecute")
 # A cordon does not apply to pods that tolerate this: pkg/scheduler/framework/plugins/nodeunschedulable.
 CORDON_TAINT = {"key": "node.kubernetes.io/unschedulable", "effect": "NoSchedule"}
-DEFAULT_GRACE_SECONDS = 30
 _CONTAINER = ("restartPolicy", *below("resources", "requests"))
 # What pod() reads.
 POD_FIELDS = (
     *below("metadata", "uid", "labels", "annotations", "ownerReferences", "creationTimestamp", "deletionTimestamp"),
     "metadata.managedFields.fieldsV1.f:spec.f:nodeName",
     *below("spec", "nodeName", "serviceAccountName", "tolerations", "affinity", "overhead", "resources"),
-    *below("spec", "restartPolicy", "terminationGracePeriodSeconds"),
+    "spec.restartPolicy",
     *below("spec.volumes", "name", "emptyDir", "persistentVolumeClaim", "ephemeral"),
     *below("spec.containers", *_CONTAINER),
     *below("spec.initContainers", *_CONTAINER),
@@ -83,7 +82,6 @@ class Pod:
         created: its creationTimestamp.
         extended: the extended resources that it holds.
         ends_by_itself: its restartPolicy is not Always, as with Jobs and CI pods.
-        grace_seconds: its termination grace period.
         grace_ends: its deletionTimestamp, which is when the grace period of a terminating pod ends.
     """
 
@@ -109,7 +107,6 @@ class Pod:
     safe_volumes: tuple[str, ...] = ()
     safe_to_evict: bool = False
     ends_by_itself: bool = False
-    grace_seconds: int = DEFAULT_GRACE_SECONDS
     grace_ends: str = ""
 
     @property
@@ -321,7 +318,6 @@ def pod(item: Mapping[str, Any]) -> Pod:
         safe_volumes=scratch.safe_volumes(metadata),
         safe_to_evict=scratch.is_safe_to_evict(metadata),
         ends_by_itself=spec.get("restartPolicy", "Always") != "Always",
-        grace_seconds=spec.get("terminationGracePeriodSeconds", DEFAULT_GRACE_SECONDS),
         grace_ends=metadata.get("deletionTimestamp", ""),
     )
 

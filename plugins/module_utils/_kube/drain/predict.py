@@ -31,10 +31,6 @@ SEVERAL_BUDGETS = "drain.several_budgets"
 EXTENDED = "drain.extended_resources"
 LOCAL_VOLUME = "drain.local_volume"
 NODE_DOWN = "drain.node_down"
-GRACE_PERIOD = "drain.grace_period"
-# A grace period may be days long, and the run holds the cluster's lock and a cordoned node while it waits. An hour
-# covers the usual CI runners and queue workers. A longer drain timeout raises this limit.
-LONGEST_GRACE_SECONDS = 3600
 RELEASE = "the drain cordons the node and waits for its release"
 STAYS = "stays during the maintenance, like a DaemonSet pod, and is down while the node is"
 NO_SWITCHOVER = (
@@ -69,15 +65,11 @@ class Blocker(Finding):
 
 @dataclass(frozen=True)
 class Accepted:
-    """The losses and waits that the user accepts.
-
-    timeout: seconds for the drain of one node. grace: termination grace period in seconds, -1 for the pod's own.
-    """
+    """The losses and waits that the user accepts. timeout: seconds for the drain of one node."""
 
     empty_dir: bool = False
     unmanaged: bool = False
     timeout: float = math.inf
-    grace: int = -1
 
 
 @dataclass(frozen=True)
@@ -120,7 +112,7 @@ def blockers(seen: Seen, batches: Sequence[Sequence[str]], accepted: Accepted) -
             lost = losses(pod, accepted)
             if lost and _may_finish(pod, seen.now, accepted.timeout):
                 continue
-            found += [*lost, *_long_grace(pod, accepted)]
+            found += lost
             found += _budgets(pod, budgets.covering(pod), lacking)
         found += _together(seen.nodes, batch, budgets.guarded(pods), taken)
         found += _without_devices(batch, budgets.guarded(pod for pod in pods if pod.extended), free)
@@ -255,28 +247,11 @@ def losses(pod: Pod, accepted: Accepted) -> list[Blocker]:
     return [] if pod.finished or pod.deleting else list(_losses(pod, accepted))
 
 
-def longest_grace(timeout: float) -> float:
-    """Return the longest grace period that a drain with this timeout waits for."""
-    return max(timeout, LONGEST_GRACE_SECONDS)
-
-
 def _may_finish(pod: Pod, now: datetime | None, timeout: float) -> bool:
     """Whether the drain can expect the pod to end by itself. One that is older than the timeout may run for days."""
     if not (pod.ends_by_itself and pod.created and now):
         return False
     return (now - timestamps.moment(pod.created)).total_seconds() <= timeout
-
-
-def _long_grace(pod: Pod, accepted: Accepted) -> Iterator[Blocker]:
-    seconds, longest = pod.grace_seconds if accepted.grace < 0 else accepted.grace, longest_grace(accepted.timeout)
-    if seconds > longest and not pod.deleting:
-        yield _blocker(
-            GRACE_PERIOD,
-            pod,
-            f"pod {pod.key} on {pod.node} may take {seconds} s to terminate, but a drain waits at most {longest:.0f} s",
-            f"lower its terminationGracePeriodSeconds, or set upgrade_cluster_drain_timeout to {seconds} (for "
-            "removals: remove_node_drain_timeout)",
-        )
 
 
 def _losses(pod: Pod, accepted: Accepted) -> Iterator[Blocker]:

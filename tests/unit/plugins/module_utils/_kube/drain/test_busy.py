@@ -98,9 +98,7 @@ def test_a_pod_that_does_not_finish_fails_the_drain(monkeypatch):
         pytest.param({"fields": CI, "age": 101}, False, predict.UNMANAGED, id="older than the timeout"),
         pytest.param({"fields": SCRATCH}, False, predict.EMPTY_DIR, id="it never ends"),
         pytest.param({"fields": CI, "age": 999, "grace": 9999}, True, None, id="terminating"),
-        pytest.param({"grace": 3600}, False, None, id="the longest grace period"),
-        pytest.param({"grace": 3601}, False, predict.GRACE_PERIOD, id="a longer one"),
-        pytest.param({"fields": CI, "grace": 3601}, False, None, id="a longer one, but it is not evicted"),
+        pytest.param({"grace": 604800}, False, None, id="a grace period that the pod rarely uses"),
     ],
 )
 def test_the_plan_and_the_module_agree(monkeypatch, settings, terminating, rule):
@@ -113,12 +111,6 @@ def test_the_plan_and_the_module_agree(monkeypatch, settings, terminating, rule)
     assert next((blocker.rule for blocker in found), None) == rule
     assert task(monkeypatch, seen, "drainable")[0].get("rule") == rule
     assert task(monkeypatch, seen, "drained", check=True)[0].get("rule") == rule
-
-
-@pytest.mark.parametrize("accepted", [predict.Accepted(timeout=7200), predict.Accepted(timeout=300, grace=60)])
-def test_a_long_grace_period_is_accepted_or_overridden(accepted):
-    pod = model.Pod("shop", "queue", "w1", owner="ReplicaSet/queue", grace_seconds=7200)
-    assert predict.blockers(predict.Seen((), (pod,)), [["w1"]], accepted) == []
 
 
 @pytest.mark.parametrize(
