@@ -201,7 +201,8 @@ bugfixes:
   - Diagnosis - after a printed ``kubectl patch`` or ``kubectl scale``, the next change of the pod network or an add-on
     could fail with a server-side apply conflict.
   - Diagnosis - it blamed healthy nodes for the routes and rules of VPNs and Docker, for nftables rules, and for
-    dual-stack flannel. It missed lost IPv6 routes to pods, and gave wrong advice for a Node with a shared NAT address.
+    dual-stack flannel. It missed lost IPv6 routes to pods and a Docker bridge with the pod CIDR, and gave wrong advice
+    for a Node with a shared NAT address.
   - Diagnosis - a command that removes or weakens something is printed only with proof. None deletes a firewall rule, a
     taint or a quota, empties a file, lowers an MTU, or skips a working admission policy.
   - Diagnosis - ``repair_cluster`` removes a flag that crashes the controller managers from all of them in one run.

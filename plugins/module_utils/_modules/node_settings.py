@@ -12,15 +12,13 @@ from .._core.module_call import Call
 from .._core.one_line import one_line, one_word
 from .._core.runner import Runner
 from .._host.kernel.act import apply
-from .._host.kernel.model import Wanted
+from .._host.kernel.model import MINIMUM_FILE, Wanted
 from .._host.kernel.plan import plan_settings
 from .._host.kernel.probe import observe
 
 MODULES_FILE = "/etc/modules-load.d/kubeops.conf"
 # It sorts after 99-sysctl.conf, through which distributions read /etc/sysctl.conf.
 SYSCTL_FILE = "/etc/sysctl.d/99-zz-kubeops.conf"
-# It sorts first, so that it never lowers a value that another file sets at boot.
-MINIMUM_FILE = "/etc/sysctl.d/00-kubeops.conf"
 OPTIONS: dict[str, Any] = {
     "swap": {"type": "str", "choices": ["off", "tolerate"], "default": "off"},
     "modules": {"type": "list", "elements": "str", "default": []},

@@ -20,6 +20,9 @@ EVIDENCE = {
     "ip_vs": "/proc/net/ip_vs",
 }
 
+# It sorts first, so that it never lowers a value that another file sets at boot.
+MINIMUM_FILE = "/etc/sysctl.d/00-kubeops.conf"
+
 
 @dataclass(frozen=True)
 class Wanted:

@@ -141,6 +141,7 @@ def evict_all(api: ApiClient, found: model.Node, limits: Limits, beside: Iterabl
     while terminating(left):
         clock.watch(evict_round, lambda pods: not terminating(pods), LONGEST_GRACE_SECONDS, POLL_SECONDS)
         left = clock.watch(evict_round, operator.not_, half, POLL_SECONDS)
+        limits = replace(limits, timeout=round(clock.monotonic() - began))
     if left:
         budgets = read.budgets_in(api, {pod.namespace for pod in left})
         fixes = [last.needed[pod.key].fix for pod in left if pod.key in last.needed and not pod.deleting]

@@ -18,6 +18,7 @@ from ..._core import side_by_side
 from ..._core.errors import KubeopsError
 from ..._core.module_call import Call
 from ..._core.runner import Runner
+from ..._host.kernel.model import MINIMUM_FILE
 from ..._kubeadm import logs
 from ..._network.cni.bridge import ADDS_RETRY
 from . import ages, installed
@@ -25,6 +26,8 @@ from .model import APPLY, BY_KUBEADM, STEPS_OF, Difference
 
 # Steps with these actions do not say that a file or a setting is wrong.
 _NO_DIFFERENCE = ("enable", "start", "reload", "restart", "daemon-reload", "set attributes", "ready", "remove_route")
+# Limits that older clusters lack on all nodes, and that cause no fault of the pod network.
+_LIMITS = (MINIMUM_FILE, "fs.inotify.")
 # Returns the code of a module by its name, with OPTIONS and run.
 Loader = Callable[[str], Any]
 
@@ -75,7 +78,9 @@ def _plan(module: Call, code: Any, options: Mapping[str, Any]) -> list[Mapping[s
 def differences_of(name: str, plan: Iterable[Mapping[str, Any]]) -> Iterator[Difference]:
     """The plan of one of create_cluster's steps as differences (pure)."""
     owners = [owner for owner, steps in STEPS_OF.items() if name in steps]
-    for step in (step for step in plan if step["action"] not in _NO_DIFFERENCE and step["reason"] != ADDS_RETRY):
+    for step in plan:
+        if step["action"] in _NO_DIFFERENCE or step["reason"] == ADDS_RETRY or step["target"].startswith(_LIMITS):
+            continue
         component = next((owner for owner in owners if owner in step["target"]), owners[0])
         target = f"the route to {step['target']}" if step["action"] == "replace_route" else step["target"]
         problem = f"differs from the inventory ({step['reason']})"

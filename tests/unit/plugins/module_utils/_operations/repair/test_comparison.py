@@ -54,6 +54,12 @@ def test_the_load_balancer_step_is_split_by_daemon():
     assert tuple(one.component for one in comparison.differences_of("load_balancer", plan)) == model.BALANCERS
 
 
+def test_inotify_limits_are_not_blamed_for_the_pod_network():
+    targets = ("/etc/sysctl.d/00-kubeops.conf", "fs.inotify.max_user_instances", "net.ipv4.ip_forward")
+    plan = [{"action": "set", "target": target, "reason": "is 0"} for target in targets]
+    assert [found.path for found in comparison.differences_of("kernel", plan)] == ["net.ipv4.ip_forward"]
+
+
 def test_kubeadm_files_need_a_version(module):
     content = {"components": [model.SCHEDULER], "parts": [], "settings": {}}
     (error,) = comparison.compare(module, content, node_evidence.code_of)["errors"]
