@@ -185,6 +185,8 @@ bugfixes:
     now makes only its own rows unknown.
   - Checks - an API error let the check of pod addresses pass, and the check of service account keys in ``rotate_ca``
     and ``restore_etcd``.
+  - Rollouts - ``rotate_ca`` timed out on the DaemonSets of large clusters. Its timeout, and those for the workloads of
+    add-ons and the DNS cache, now count from the last progress.
   - Cilium - beside kube-proxy, the maintenance of a control plane node reset the connections of pods to its API server.
   - Cilium - patches and upgrades could boot a kernel on which the running Cilium exits, and the plan advised such
     releases.

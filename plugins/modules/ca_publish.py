@@ -60,7 +60,7 @@ options:
     type: int
     default: 10
   timeout:
-    description: Seconds to wait for each batch of workloads to become ready.
+    description: Seconds to wait for a rolling restart that makes no progress.
     type: int
     default: 900
   error_budget:

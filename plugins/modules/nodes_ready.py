@@ -109,13 +109,15 @@ def overdue(client: ApiClient, wanted: Sequence[str]) -> list[str]:
     return [name for name, age in ages.items() if age.total_seconds() > OVERDUE_SECONDS]
 
 
+def _path(reference: Mapping[str, str]) -> str:
+    return object_path(workload.KINDS[reference["kind"]], reference["name"], reference["namespace"], workload.APPS)
+
+
 def not_rolled_out(client: ApiClient, workloads: Iterable[Mapping[str, str]]) -> dict[str, str]:
     """Describe each workload whose rollout is incomplete. A StatefulSet's rollout ends at its partition."""
     found = {}
     for reference in workloads:
-        item = client.get(
-            object_path(workload.KINDS[reference["kind"]], reference["name"], reference["namespace"], workload.APPS)
-        )
+        item = client.get(_path(reference))
         reason = workload.pending(item, workload.partition(item)) if item else "it does not exist"
         if reason:
             found[f"{reference['kind']} {reference['namespace']}/{reference['name']}"] = reason
@@ -138,7 +140,10 @@ def settled(
         nodes = client.items(object_path("nodes", "")) if wanted else []
         return {**not_ready(nodes, wanted, resources), **not_rolled_out(client, workloads)}
 
-    return clock.watch(look, operator.not_, timeout, POLL_SECONDS)
+    def remaining(_found: object) -> int:
+        return workload.remaining(*(client.get(_path(reference)) for reference in workloads))
+
+    return clock.watch(look, operator.not_, timeout, POLL_SECONDS, remaining=remaining)
 
 
 def run(module: AnsibleModule) -> dict[str, Any]:

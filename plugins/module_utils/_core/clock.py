@@ -35,17 +35,34 @@ def until(done: Callable[[], bool], seconds: float, poll_seconds: float = 1.0) -
     return watch(done, bool, seconds, poll_seconds)
 
 
-def watch(look: Callable[[], Seen], good: Callable[[Seen], bool], seconds: float, poll_seconds: float = 1.0) -> Seen:
+def watch(
+    look: Callable[[], Seen],
+    good: Callable[[Seen], bool],
+    seconds: float,
+    poll_seconds: float = 1.0,
+    *,
+    remaining: Callable[[Seen], int] | None = None,
+) -> Seen:
     """Call look, at least once, until its result is good or the time is up; returns the last result.
 
     A KubeopsError causes a retry, because a component that has just restarted may be unreachable or deny requests
     briefly. Only the last attempt's error is raised. Refusal and LastingError are raised immediately.
+
+    remaining: how much work is left. The time starts again whenever that is less than ever before.
     """
     deadline = monotonic() + seconds
+    least: int | None = None
     while True:
         try:
             seen = look()
-            if good(seen) or monotonic() >= deadline:
+            if good(seen):
+                return seen
+            if remaining:
+                left = remaining(seen)
+                if least is not None and left < least:
+                    deadline = monotonic() + seconds
+                least = left if least is None else min(left, least)
+            if monotonic() >= deadline:
                 return seen
         except (LastingError, Refusal):
             raise

@@ -35,13 +35,11 @@ def partition(item: Mapping[str, Any]) -> int:
 def pending(item: Mapping[str, Any], outdated: int = 0) -> str:
     """Why the rollout is incomplete; empty if it is complete. outdated: how many pods may keep the old template."""
     status = item.get("status", {})
-    if status.get("observedGeneration", 0) < item["metadata"].get("generation", 0):
+    if not _observed(item):
         return "its controller has not seen the change yet"
     if on_delete(item):
         return ""
-    wanted = status.get("desiredNumberScheduled", item["spec"].get("replicas", 0))
-    updated = status.get("updatedNumberScheduled", status.get("updatedReplicas", 0))
-    ready = status.get("numberReady", status.get("readyReplicas", 0))
+    wanted, updated, ready = _counts(item)
     if updated < wanted - outdated or ready < wanted:
         return f"{updated} of {wanted} pods are up to date, and {ready} are ready"
     return "old pods are still running" if status.get("replicas", wanted) > wanted else ""
@@ -50,6 +48,28 @@ def pending(item: Mapping[str, Any], outdated: int = 0) -> str:
 def rolled_out(item: Mapping[str, Any] | None) -> bool:
     """Whether every pod is up to date and ready, or the workload is gone."""
     return item is None or not pending(item)
+
+
+def remaining(*items: Mapping[str, Any] | None) -> int:
+    """How many pods still have to be updated, plus how many have to become ready. It falls as rollouts progress."""
+    left = 0
+    for item in filter(None, items):
+        wanted, updated, ready = _counts(item)
+        # Until the controller has seen a change, the status describes the previous template.
+        left += max(0, wanted - updated) + max(0, wanted - ready) if _observed(item) else 2 * wanted
+    return left
+
+
+def _observed(item: Mapping[str, Any]) -> bool:
+    return bool(item.get("status", {}).get("observedGeneration", 0) >= item["metadata"].get("generation", 0))
+
+
+def _counts(item: Mapping[str, Any]) -> tuple[int, int, int]:
+    status = item.get("status", {})
+    wanted = status.get("desiredNumberScheduled", item["spec"].get("replicas", 0))
+    updated = status.get("updatedNumberScheduled", status.get("updatedReplicas", 0))
+    ready = status.get("numberReady", status.get("readyReplicas", 0))
+    return wanted, updated, ready
 
 
 def stall_cause(item: Mapping[str, Any], pods: Iterable[Mapping[str, Any]]) -> Cause:

@@ -16,7 +16,7 @@ from .._core.module_call import Call
 from .._core.plan import Plan, Step, named_diff
 from .._core.runner import Runner
 from .._health.verify import dns
-from .._kube import api_object
+from .._kube import api_object, workload
 from .._kube.api import ApiClient, admin, object_path, ready_url
 from .._kube.apply.kubectl import Kubectl
 from .._kube.apply.objects import Object
@@ -144,9 +144,9 @@ def _wait_for_pods(client: ApiClient, timeout: float) -> None:
         down = [node for node in client.items(object_path("nodes", "")) if api_object.is_lost(node)]
         return cache.rolled_out(found, len(down))
 
-    if not clock.until(done, timeout):
+    if not clock.watch(done, bool, timeout, remaining=lambda _done: workload.remaining(client.get(CACHE_PODS))):
         raise KubeopsError(
-            f"the DNS cache did not become ready on all nodes within {timeout:g} s",
+            f"the DNS cache did not become ready on all nodes, and made no progress for {timeout:g} s",
             fix=f"check the pods with the label k8s-app={cache.NAME} in kube-system, then run again",
         )
 

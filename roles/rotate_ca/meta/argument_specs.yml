@@ -75,7 +75,7 @@ argument_specs:
         type: int
         default: 900
         description: >-
-          Seconds to wait for each batch of workloads to become ready.
+          Seconds to wait for a rolling restart that makes no progress.
       rotate_ca_kubeconfigs:
         type: list
         elements: str

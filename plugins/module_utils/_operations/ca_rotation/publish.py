@@ -22,7 +22,7 @@ from ..._core.errors import KubeopsError
 from ..._core.plan import Refused, Step
 from ..._kube import api_object, kubeconfig
 from ..._kube.api import MERGE_PATCH, ApiClient, object_path
-from ..._kube.workload import APPS, KINDS, on_delete, partition, pending, rolled_out, stall_cause
+from ..._kube.workload import APPS, KINDS, on_delete, partition, pending, remaining, rolled_out, stall_cause
 from ..._pki import load
 from ..._pki.model import Certificate, Unreadable
 from . import key_files
@@ -182,7 +182,7 @@ def restart_workloads(
 ) -> None:
     """Trigger rolling restarts, at_once workloads at a time.
 
-    timeout: seconds for each batch to become ready. A workload that was not ready before is restarted too, but not
+    timeout: seconds that a batch may make no progress. A workload that was not ready before is restarted too, but not
     waited for, since it may never become ready. guard: raises if the next batch must not start.
     """
     unready = _unready(client, [step for step in steps if not step.data["begun"]])
@@ -192,9 +192,13 @@ def restart_workloads(
         for step in batch:
             _restart(client, step, unready=step.target in unready)
         awaited = [step.target for step in batch if step.target not in unready]
-        left = clock.watch(partial(_not_rolled_out, client, awaited), operator.not_, timeout, POLL_SECONDS)
-        if stalled := [Workload(item["kind"], item) for item in map(client.get, left) if item and pending(item)]:
-            raise _stalled(client, stalled, timeout)
+        look = partial(_unfinished, client, awaited)
+        if left := clock.watch(look, operator.not_, timeout, POLL_SECONDS, remaining=lambda items: remaining(*items)):
+            raise _stalled(client, [Workload(item["kind"], item) for item in left], timeout)
+
+
+def _unfinished(client: ApiClient, targets: Sequence[str]) -> list[dict[str, Any]]:
+    return [item for item in map(client.get, targets) if item and pending(item)]
 
 
 def _stalled(client: ApiClient, stalled: Sequence[Workload], timeout: float) -> KubeopsError:
@@ -203,7 +207,8 @@ def _stalled(client: ApiClient, stalled: Sequence[Workload], timeout: float) -> 
     ]
     scope = "none" if any(in_scope(workload.namespace, "system") for workload in stalled) else "system"
     return KubeopsError(
-        f"the rolling restart of {', '.join(map(str, stalled))} has not finished after {timeout:g} s",
+        f"the rolling restart of {', '.join(map(str, stalled))} has made no progress for {timeout:g} s "
+        "(rotate_ca_rollout_timeout)",
         seen="; ".join(f"{workload}: {cause.reason}" for workload, cause in zip(stalled, found)),
         fix=f"remove the cause (kubectl -n {stalled[0].namespace} describe {found[0].target}), {RESUME}; or "
         + BY_HAND.format(scope=scope),

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Mapping
+from contextlib import nullcontext
 from datetime import datetime, timedelta, timezone
 from typing import Any, cast
 
@@ -269,3 +270,23 @@ def test_a_refused_pod_is_the_cause() -> None:
     item = dict(workload("shop", "web", ready=0).item)
     item["status"]["conditions"] = [{"type": "ReplicaFailure", "status": "True", "message": "exceeded quota"}]
     assert publish.stall_cause(item, []).reason.endswith("0 are ready, exceeded quota")
+
+
+@pytest.mark.usefixtures("hasty")
+@pytest.mark.parametrize("stalls_at", [200, 150])
+def test_only_a_rollout_without_progress_times_out(monkeypatch: pytest.MonkeyPatch, stalls_at: int) -> None:
+    agent = workload("shop", "agent", "new")
+    client, polls = Controllers(agent), iter(range(1000))
+
+    def get(_path: str) -> dict[str, Any]:
+        poll = next(polls)
+        # The first status is still that of the old template. Later, one pod's readiness flaps.
+        updated = min(poll, stalls_at) if poll else 200
+        status = {"desiredNumberScheduled": 200, "updatedNumberScheduled": updated, "numberReady": 200 - poll % 2}
+        metadata = {**agent.item["metadata"], "generation": 2}
+        return {**agent.item, "metadata": metadata, "status": {**status, "observedGeneration": 2 if poll else 1}}
+
+    monkeypatch.setattr(client, "get", get)
+    with nullcontext() if stalls_at == 200 else pytest.raises(publish.KubeopsError, match="rotate_ca_rollout_timeout"):
+        client.restart(agent)
+    assert stalls_at < next(polls) < stalls_at + 20
