@@ -187,6 +187,8 @@ bugfixes:
     and ``restore_etcd``.
   - Rollouts - ``rotate_ca`` timed out on the DaemonSets of large clusters. Its timeout, and those for the workloads of
     add-ons and the DNS cache, now count from the last progress.
+  - rotate_ca - one broken pod could leave a workload's other pods with only the old CA when the new one signed. The run
+    now replaces those of a DaemonSet, or stops and names them.
   - Cilium - beside kube-proxy, the maintenance of a control plane node reset the connections of pods to its API server.
   - Cilium - patches and upgrades could boot a kernel on which the running Cilium exits, and the plan advised such
     releases.

@@ -20,9 +20,10 @@ description:
   - During a CA rotation, it triggers one rolling restart of Deployments, DaemonSets and StatefulSets with a pod
     template annotation, because applications read the CA only at startup. O(at_once) workloads restart at the same
     time, those in kube-system first. A workload that was not ready before, and is not ready within a minute, is
-    restarted too, but neither this run nor later runs of the rotation wait for it. A warning lists the
+    restarted too, but need not become ready. A warning lists the
     owners of other old pods with a service account token, such as Jobs, bare pods, and workloads with the strategy
     C(OnDelete).
+  - Fails if such a workload keeps ready pods with only the old CA. It first replaces those of a stalled DaemonSet.
   - Long-running pods of operators are evicted, one of each owner at a time. If a PodDisruptionBudget protects the
     remaining ones, their node is cordoned until the operator releases them.
   - Refuses a paused Deployment and a StatefulSet with a partition, because their pods would never be replaced.
@@ -87,11 +88,20 @@ from ..module_utils._core.plan import Plan, Refused, refuse
 from ..module_utils._core.runner import Runner
 from ..module_utils._health.api_probe import judge, unit
 from ..module_utils._kube import api
-from ..module_utils._operations.ca_rotation import key_files, losses, model, operator_pods, publish, report, tokens
+from ..module_utils._operations.ca_rotation import (
+    key_files,
+    losses,
+    model,
+    old_pods,
+    operator_pods,
+    publish,
+    report,
+    tokens,
+)
 
 WAS_UNREADY = (
-    "these workloads were not ready before the restart, so the run did not wait for them; their old pods keep the "
-    "old CAs, and cannot verify the API servers after the stage signed"
+    "these workloads were not ready before the restart, and still are not; an old pod that becomes ready without a "
+    "restart cannot verify the API servers after the stage signed"
 )
 KEPT = (
     "these pods are not restarted, so they keep the old CAs, and cannot verify the API servers after the stage signed"
@@ -150,6 +160,9 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
             guard = partial(_require_budget, Runner(module), params["error_budget"])
             publish.restart_workloads(client, due, params["timeout"], params["at_once"], guard)
             _evictions(client, params).run(guard)
+            if publish.new_ca():
+                restarted = publish.restarted(client, params["restart_workloads"])
+                steps += old_pods.finish(client, restarted, publish.publication_times(client), params["timeout"], guard)
         unready = publish.unready(client, params["restart_workloads"])
     named.append((WAS_UNREADY if publish.new_ca() else UNREADY_TOKEN, unready))
     warnings = tuple(f"{what}: {', '.join(targets)}" for what, targets in named if targets)

@@ -70,7 +70,7 @@ argument_specs:
         default: 10
         description: >-
           How many of them replace their pods at the same time, those of C(kube-system) first. Workloads that were not
-          ready before are replaced too, but only named in a warning and not waited for.
+          ready before are replaced too, but need not become ready.
       rotate_ca_rollout_timeout:
         type: int
         default: 900

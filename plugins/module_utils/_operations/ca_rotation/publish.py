@@ -30,7 +30,7 @@ from .model import KEY_PLACE, SigningKey
 
 ROOT_CA = "kube-root-ca.crt"
 ANNOTATION = "kubeops.io/trusts-ca"
-# Set on a workload that was not ready before its restart, so that no run waits for it.
+# Set on a workload that was not ready before its restart, so that no run waits for it to become ready.
 UNREADY_ANNOTATION = "kubeops.io/was-not-ready"
 NEVER = "~"  # after every time stamp
 CLUSTER_INFO = object_path("configmaps", "cluster-info", "kube-public")
@@ -77,7 +77,11 @@ class Workload:
     item: Mapping[str, Any]
 
     def __str__(self) -> str:
-        return str(Owner(self.kind, self.namespace, self.name))
+        return str(self.owner)
+
+    @property
+    def owner(self) -> Owner:
+        return Owner(self.kind, self.namespace, self.name)
 
     @property
     def namespace(self) -> str:
@@ -141,6 +145,11 @@ def due_workloads(client: ApiClient, scope: str) -> tuple[list[Workload], str]:
     """Return the workloads that the rotation still restarts or waits for, and their mark, also before it begins."""
     mark = _mark() or "not begun"
     return due(workloads(client, scope, mark), mark), mark
+
+
+def restarted(client: ApiClient, scope: str) -> list[Workload]:
+    """Return all workloads that this rotation restarts, whether or not it has done so."""
+    return workloads(client, scope, _mark())
 
 
 def due(found: Sequence[Workload], mark: str) -> list[Workload]:
