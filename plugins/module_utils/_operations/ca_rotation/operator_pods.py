@@ -27,6 +27,9 @@ from .publish import Item, Owner
 REASON = "rotate_ca"
 # A budget's status lags, and a webhook may just have restarted.
 RETRY_SECONDS, POLL_SECONDS = 15.0, 3.0
+# How long an owner must have the same pods to count as scaled down.
+STEADY_SECONDS = 60.0
+SCALABLE = {"ReplicaSet": "replicasets", "StatefulSet": "statefulsets"}
 RESUME = "then run rotate_ca again to resume"
 
 
@@ -97,17 +100,24 @@ class Restart:
                 act.uncordon(self.client, node.name)
         found = self.observe()
         first = {member.pod.uid for member in found}
-        while due := [member for member in found if member.old and member.pod.uid in first]:
+        while _due(found, first):
             guard()
             owners = clock.watch(partial(self._evict, first), bool, min(self.timeout, RETRY_SECONDS), POLL_SECONDS)
-            owners = owners or self._release(due, self.observe())
+            if not owners:
+                found = self.observe()
+                if _held(found, first):
+                    found = clock.watch(self.observe, lambda now: not _held(now, first), self.timeout, POLL_SECONDS)
+                    if not _held(found, first):
+                        continue
+                due = _due(found, first)
+                owners = self._release(due, found) if due else set()
             self._await_replacements([member for member in found if member.owner in owners])
             found = self.observe()
 
     def _evict(self, uids: Collection[str]) -> set[Owner]:
         """Evict one of these pods for each owner, if its budget allows that. Return these owners."""
         found = self.observe()
-        due = [member for member in found if member.old and member.pod.uid in uids]
+        due = _due(found, uids)
         owners = {member.owner for member in due if member.pod.deleting}
         for member in (candidate for candidate in due if not obstacle(candidate, found)):
             if member.owner not in owners and len(owners) < self.at_once and not act.evict(self.client, member.pod):
@@ -142,13 +152,47 @@ class Restart:
 
     def _await_replacements(self, before: Sequence[Member]) -> None:
         namespaces = {member.pod.namespace for member in before}
-        left = clock.watch(lambda: short_of_pods(before, self.observe(namespaces)), operator.not_, self.timeout)
-        if left:
+        owners = {str(member.owner): member.owner for member in before}
+        since: dict[tuple[Owner, frozenset[str]], float] = {}
+
+        def has_shrunk(owner: Owner, found: Sequence[Member]) -> bool:
+            had, has = ([member for member in group if member.owner == owner] for group in (before, found))
+            if not has and self.client.get(object_path("namespaces", owner.namespace)) is None:
+                return True
+            if not all(member.serves for member in has):
+                return False
+            began = since.setdefault((owner, frozenset(member.pod.uid for member in has)), clock.monotonic())
+            return clock.monotonic() - began >= STEADY_SECONDS and self._wants_fewer(had, has)
+
+        def waiting() -> list[str]:
+            found = self.observe(namespaces)
+            return [name for name in short_of_pods(before, found) if not has_shrunk(owners[name], found)]
+
+        if left := clock.watch(waiting, operator.not_, self.timeout):
             raise KubeopsError(
                 f"evicted pods were not replaced for {some(left, 10)}",
                 seen=f"waited {self.timeout:g} s",
                 fix=f"find out why in the operator's log; {RESUME}",
             )
+
+    def _wants_fewer(self, had: Sequence[Member], has: Sequence[Member]) -> bool:
+        """Whether an owner was scaled down or deleted. One that cannot create pods must not lose the others too."""
+        controllers = {member.pod.owner.partition("/")[::2] for member in (*had, *has)}
+        if all(kind in SCALABLE for kind, __ in controllers):
+            paths = (object_path(SCALABLE[kind], name, had[0].pod.namespace, APPS) for kind, name in controllers)
+            return sum(int(item["spec"]["replicas"]) for item in map(self.client.get, paths) if item) <= len(has)
+        replaced = {member.pod.uid for member in has} - {member.pod.uid for member in had}
+        return bool(replaced) or (not has and len(had) > 1)
+
+
+def _due(found: Sequence[Member], uids: Collection[str]) -> list[Member]:
+    return [member for member in found if member.old and member.pod.uid in uids]
+
+
+def _held(found: Sequence[Member], uids: Collection[str]) -> bool:
+    """Whether all these pods only wait for other pods of their owners to become ready."""
+    due = _due(found, uids)
+    return bool(due) and all(obstacle(member, found) and not member.pod.empty_dirs for member in due)
 
 
 def steps(found: Iterable[Member]) -> list[Step]:

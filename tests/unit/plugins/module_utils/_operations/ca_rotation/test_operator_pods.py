@@ -3,7 +3,9 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable
+from contextlib import nullcontext
 from dataclasses import dataclass, field
 from typing import Any, cast
 
@@ -166,3 +168,72 @@ def test_no_eviction_costs_data_or_a_second_replica(one: dict[str, Any], others:
     found = operator_pods.members([one, *others], (), (), PUBLISHED)
     obstacle = operator_pods.obstacle(found[0], found)
     assert why in obstacle and bool(obstacle) is bool(why)
+
+
+class Application:
+    """Three pods of one owner. Time passes only in sleep, and a pod named late is ready after 100 s."""
+
+    def __init__(self, monkeypatch: pytest.MonkeyPatch, owner: str) -> None:
+        self.owner, self.now, self.replicas, self.namespace_exists = owner, 0.0, 3, True
+        self.pods = {name: pod(owner, name) for name in "abc"}
+        self.evicted: list[str] = []
+        self.react: Callable[[str], None] = self.replace
+        monkeypatch.setattr(time, "monotonic", lambda: self.now)
+        monkeypatch.setattr(time, "sleep", self.sleep)
+
+    def sleep(self, seconds: float) -> None:
+        self.now += seconds
+        if "late" in self.pods and self.now >= 100:
+            self.pods["late"] = pod(self.owner, "late", AFTER)
+
+    def replace(self, name: str) -> None:
+        self.pods[f"new-{name}"] = pod(self.owner, f"new-{name}", AFTER)
+
+    def items(self, path: str) -> list[Any]:
+        return {"pods": [*self.pods.values()], "replicasets": REPLICA_SETS}.get(path.rpartition("/")[2], [])
+
+    each = items
+
+    def get(self, _path: str) -> dict[str, Any] | None:
+        return {"spec": {"replicas": self.replicas}} if self.namespace_exists else None
+
+    def evict(self, name: str, *_others: object) -> None:
+        self.evicted.append(name)
+        del self.pods[name]
+        self.react(name)
+
+    def restart(self) -> None:
+        operator_pods.Restart(cast(ApiClient, self), PUBLISHED, timeout=900, at_once=10).run(lambda: None)
+
+
+@pytest.mark.parametrize("owner", ["ReplicaSet/argo", "Cluster/db"])
+@pytest.mark.parametrize(
+    ("event", "evicted"), [("scaled down", "ab"), ("deleted", "a"), ("namespace deleted", "a"), ("no new pods", "a")]
+)
+def test_only_an_owner_that_wants_fewer_pods_may_have_fewer(
+    monkeypatch: pytest.MonkeyPatch, owner: str, event: str, evicted: str
+) -> None:
+    application = Application(monkeypatch, owner)
+
+    def react(name: str) -> None:
+        if event == "scaled down":
+            application.replace(name)
+            application.pods.pop("c", None)
+            application.replicas = 2
+        elif event != "no new pods":
+            application.pods, application.replicas, application.namespace_exists = {}, 0, event == "deleted"
+
+    application.react = react
+    with pytest.raises(KubeopsError, match="not replaced") if event == "no new pods" else nullcontext():
+        application.restart()
+    assert application.evicted == list(evicted)
+    assert (application.now == 0) is (event == "namespace deleted")
+
+
+@pytest.mark.parametrize("name", ["late", "never"])
+def test_a_starting_pod_gets_the_whole_timeout(monkeypatch: pytest.MonkeyPatch, name: str) -> None:
+    application = Application(monkeypatch, "Cluster/db")
+    application.pods[name] = {**pod("Cluster/db", name), "status": {}}
+    with pytest.raises(KubeopsError, match="cannot be evicted") if name == "never" else nullcontext():
+        application.restart()
+    assert application.evicted == (list("abc") if name == "late" else [])
