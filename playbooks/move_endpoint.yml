@@ -89,7 +89,7 @@
       check_mode: true
       changed_when: false
 
-    - name: Refuse to remove the old endpoint while nodes are unreachable
+    - name: Refuse to remove the old endpoint while it may be in use
       kubeops.cluster.role_plan:
         function: nodes/endpoint.py:refuse_dropping
         per_host:
@@ -211,7 +211,7 @@
         - name: Deploy Cilium's chart
           kubeops.cluster.node_step: *cilium
 
-    - name: Find the endpoint that Cilium uses now
+    - name: Find the endpoints that Cilium and kube-proxy use now
       kubeops.cluster.node_step: {function: "nodes/endpoint.py:cluster"}
       register: __endpoint_left
       run_once: true

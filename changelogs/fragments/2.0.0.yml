@@ -190,6 +190,8 @@ bugfixes:
   - rotate_ca - one broken pod could leave a workload's other pods with only the old CA when the new one signed. The run
     now replaces those of a DaemonSet, or stops and names them.
   - rotate_ca - stopped when an operator's workload was scaled down, deleted or briefly unready.
+  - move_endpoint - removed the old endpoint while kube-proxy still used it. That is now refused, and the wait for
+    kube-proxy lasts as long as its restart makes progress.
   - Cilium - beside kube-proxy, the maintenance of a control plane node reset the connections of pods to its API server.
   - Cilium - patches and upgrades could boot a kernel on which the running Cilium exits, and the plan advised such
     releases.

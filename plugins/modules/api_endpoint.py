@@ -98,7 +98,9 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
         if planned.changed and not module.check_mode:
             warnings = act(planned) or ()
             _verify(look())
-        clients = {"cilium": cluster.cilium_endpoints()} if params["stage"] == "cluster" else {}
+        clients: dict[str, list[str]] = {}
+        if params["stage"] == "cluster":
+            clients = {"cilium": cluster.cilium_endpoints(), "old_proxy_pods": cluster.old_proxy_pods()}
         return {**planned.as_result(), **clients, "warnings": list(warnings)}
 
 

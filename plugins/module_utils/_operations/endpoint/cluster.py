@@ -11,7 +11,7 @@ from ..._core.plan import Plan
 from ..._core.runner import Runner
 from ..._kube import api_object, kubeconfig
 from ..._kube.api import AS_KUBEADM, MERGE_PATCH, ApiClient, admin, object_path
-from ..._kube.workload import rolled_out
+from ..._kube.workload import remaining, rolled_out
 from ..._kubeadm import command, stored_configuration
 from ..._network.cni import installed
 from ..ca_rotation.publish import CLUSTER_INFO
@@ -21,6 +21,7 @@ from .certificate import node_document
 PROXY_CONFIG = object_path("configmaps", "kube-proxy", "kube-system")
 PROXY = object_path("daemonsets", "kube-proxy", "kube-system", "apps/v1")
 CILIUM_PODS = object_path("pods", "") + "?labelSelector=k8s-app%3Dcilium"
+PROXY_PODS = object_path("pods", "", "kube-system") + "?labelSelector=k8s-app%3Dkube-proxy"
 PROXY_KEY = "kubeconfig.conf"
 # Set on the ConfigMap and on the pod template. The pods are replaced if the two differ.
 ANNOTATION = "kubeops.io/endpoint"
@@ -50,6 +51,19 @@ def cilium_endpoints() -> list[str]:
         return installed.direct_endpoints(api.items(CILIUM_PODS))
 
 
+def old_proxy_pods() -> list[str]:
+    """The kube-proxy pods that have not been replaced since the endpoint changed."""
+    with admin() as api:
+        template = (api.get(PROXY) or {}).get("spec", {}).get("template", {})
+        marks = (api_object.annotation(item, ANNOTATION) for item in (api.get(PROXY_CONFIG) or {}, template))
+        url = next(filter(None, marks), "")
+        return [
+            pod["metadata"]["name"]
+            for pod in (api.items(PROXY_PODS) if url else ())
+            if api_object.annotation(pod, ANNOTATION) != url and not pod["metadata"].get("deletionTimestamp")
+        ]
+
+
 def act(runner: Runner, planned: Plan, wanted: plan.Wanted) -> list[str]:
     """Carry out the steps, and return warnings."""
     with admin() as api:
@@ -69,7 +83,7 @@ def act(runner: Runner, planned: Plan, wanted: plan.Wanted) -> list[str]:
 
 
 _NOT_REPLACED = (
-    f"kube-proxy was not replaced on all nodes within {ROLLOUT_SECONDS:g} s, and some still use the old endpoint. "
+    f"the restart of kube-proxy made no progress for {ROLLOUT_SECONDS:g} s, and some pods may use the old endpoint. "
     "Keep the old endpoint until this command succeeds: kubectl -n kube-system rollout status daemonset/kube-proxy"
 )
 
@@ -84,10 +98,7 @@ def _update(api: ApiClient, path: str, key: str, wanted: plan.Wanted) -> None:
 
 
 def _replaced(api: ApiClient) -> bool:
-    def replaced() -> bool:
-        try:
-            return rolled_out(api.get(PROXY))
-        except KubeopsError:
-            return False  # the API server may have just restarted
-
-    return clock.until(replaced, ROLLOUT_SECONDS)
+    try:
+        return rolled_out(clock.watch(lambda: api.get(PROXY), rolled_out, ROLLOUT_SECONDS, remaining=remaining))
+    except KubeopsError:
+        return False  # the API server may have just restarted

@@ -107,6 +107,10 @@ def cilium_behind(host: Host, config_maps: PerHost) -> list[str]:
     return [endpoint for endpoint in cilium_endpoints(host, config_maps) if parse_endpoint(endpoint) != new]
 
 
+def _old_proxy_pods(host: Host, config_maps: PerHost) -> list[str]:
+    return unique(*(config_maps[name].get("old_proxy_pods", ()) for name in host["ansible_play_hosts_all"]))
+
+
 def _is_api_server(host: Host, endpoint: str) -> bool:
     """Whether the endpoint works without a load balancer."""
     port, nodes = int(host.setting("kubeops_api_port")), cluster_nodes(host.group("control_plane"), host.hostvars)
@@ -114,7 +118,7 @@ def _is_api_server(host: Host, endpoint: str) -> bool:
 
 
 def refuse_dropping(host: Host, *, balancers: PerHost, config_maps: PerHost) -> None:
-    """Unreachable nodes, Cilium and unlisted Windows nodes may know only the endpoint that would be removed."""
+    """Unreachable nodes, Cilium, kube-proxy and unlisted Windows nodes may know only the endpoint to be removed."""
     refuse_windows(host, "move_endpoint")
     silent = [name for name in host["ansible_play_hosts_all"] if name not in host["ansible_play_hosts"]]
     if old(host) or not any(balancers[name].get("plan") for name in host["ansible_play_hosts"]):
@@ -133,6 +137,15 @@ def refuse_dropping(host: Host, *, balancers: PerHost, config_maps: PerHost) -> 
             f"start them, or remove them from the cluster; until then, leave the old endpoint in {OLD}",
             rule="endpoint.silent",
         )
+    if pods := _old_proxy_pods(host, config_maps):
+        raise Refusal(
+            "the old endpoint cannot be removed while kube-proxy uses it",
+            f"these pods have not been replaced: {some(pods)}",
+            f"put the old endpoint back into {OLD}, and run again. If its result still names pods, wait for kubectl "
+            f"-n kube-system rollout status daemonset/kube-proxy, or delete them one at a time (kubectl -n kube-system "
+            f"delete pod {pods[0]})",
+            rule="endpoint.kube_proxy",
+        )
 
 
 def end(host: Host, *, config_maps: PerHost) -> dict[str, str]:
@@ -141,6 +154,8 @@ def end(host: Host, *, config_maps: PerHost) -> dict[str, str]:
     lines = [f"All nodes use {host['kubeops_endpoint']}."]
     if silent:
         lines = [f"Not moved, because they are unreachable: {some(silent)}. Run the same playbook again for them."]
+    if pods := _old_proxy_pods(host, config_maps):
+        lines.append(f"These kube-proxy pods use the old endpoint until they are replaced: {some(pods)}.")
     if behind := cilium_behind(host, config_maps):
         lines.append(f"Cilium still uses {some(behind)}: {MOVE_CILIUM}.")
     if old(host):

@@ -3,10 +3,13 @@
 
 from __future__ import annotations
 
+from contextlib import nullcontext
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.endpoint import cluster
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create import control_plane, load_balancer
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.nodes import endpoint
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
@@ -87,3 +90,19 @@ def test_the_address_of_a_node() -> None:
     assert endpoint.address(host("cp2", kubeops_node_ip="192.0.2.62, fd00::62")) == {
         "addresses": ["192.0.2.62", "fd00::62"], "endpoint": NEW, "others": ["192.0.2.62"]
     }  # fmt: skip
+
+
+@pytest.mark.parametrize("marked", [cluster.PROXY_CONFIG, cluster.PROXY])
+def test_the_old_endpoint_stays_while_kube_proxy_uses_it(monkeypatch: pytest.MonkeyPatch, marked: str) -> None:
+    mark = {"metadata": {"name": "new", "annotations": {cluster.ANNOTATION: f"https://{NEW}"}}}
+    pods = [mark, {"metadata": {"name": "old"}}, {"metadata": {"name": "leaving", "deletionTimestamp": "now"}}]
+    objects = {marked: mark if marked == cluster.PROXY_CONFIG else {"spec": {"template": mark}}}
+    monkeypatch.setattr(cluster, "admin", lambda: nullcontext(SimpleNamespace(get=objects.get, items=lambda _: pods)))
+    names = ["cp1", "cp2", "w1"]
+    here = host(kubeops_old_endpoints=[], ansible_play_hosts=names)
+    results = {name: {"plan": ["write"], "old_proxy_pods": cluster.old_proxy_pods()} for name in names}
+    with pytest.raises(Refusal, match=r"delete pod old\)"):
+        endpoint.refuse_dropping(here, balancers=results, config_maps=results)
+    assert endpoint.end(here, config_maps=results)["line"].endswith("until they are replaced: old.")
+    objects.clear()
+    assert not cluster.old_proxy_pods()
