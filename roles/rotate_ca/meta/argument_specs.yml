@@ -70,12 +70,12 @@ argument_specs:
         default: 10
         description: >-
           How many of them replace their pods at the same time, those of C(kube-system) first. Workloads that were not
-          ready before are replaced too, but only named in a warning and not waited for.
+          ready before are replaced too, but need not become ready.
       rotate_ca_rollout_timeout:
         type: int
         default: 900
         description: >-
-          Seconds to wait for each batch of workloads to become ready.
+          Seconds to wait for a rolling restart that makes no progress.
       rotate_ca_kubeconfigs:
         type: list
         elements: str

@@ -22,7 +22,7 @@ from ..._core.errors import KubeopsError
 from ..._core.plan import Refused, Step
 from ..._kube import api_object, kubeconfig
 from ..._kube.api import MERGE_PATCH, ApiClient, object_path
-from ..._kube.workload import APPS, KINDS, on_delete, partition, pending, rolled_out, stall_cause
+from ..._kube.workload import APPS, KINDS, on_delete, partition, pending, remaining, rolled_out, stall_cause
 from ..._pki import load
 from ..._pki.model import Certificate, Unreadable
 from . import key_files
@@ -30,7 +30,7 @@ from .model import KEY_PLACE, SigningKey
 
 ROOT_CA = "kube-root-ca.crt"
 ANNOTATION = "kubeops.io/trusts-ca"
-# Set on a workload that was not ready before its restart, so that no run waits for it.
+# Set on a workload that was not ready before its restart, so that no run waits for it to become ready.
 UNREADY_ANNOTATION = "kubeops.io/was-not-ready"
 NEVER = "~"  # after every time stamp
 CLUSTER_INFO = object_path("configmaps", "cluster-info", "kube-public")
@@ -77,7 +77,11 @@ class Workload:
     item: Mapping[str, Any]
 
     def __str__(self) -> str:
-        return str(Owner(self.kind, self.namespace, self.name))
+        return str(self.owner)
+
+    @property
+    def owner(self) -> Owner:
+        return Owner(self.kind, self.namespace, self.name)
 
     @property
     def namespace(self) -> str:
@@ -143,6 +147,11 @@ def due_workloads(client: ApiClient, scope: str) -> tuple[list[Workload], str]:
     return due(workloads(client, scope, mark), mark), mark
 
 
+def restarted(client: ApiClient, scope: str) -> list[Workload]:
+    """Return all workloads that this rotation restarts, whether or not it has done so."""
+    return workloads(client, scope, _mark())
+
+
 def due(found: Sequence[Workload], mark: str) -> list[Workload]:
     """Return workloads whose pods are to be replaced or waited for, the cluster's own first."""
     left = [
@@ -182,7 +191,7 @@ def restart_workloads(
 ) -> None:
     """Trigger rolling restarts, at_once workloads at a time.
 
-    timeout: seconds for each batch to become ready. A workload that was not ready before is restarted too, but not
+    timeout: seconds that a batch may make no progress. A workload that was not ready before is restarted too, but not
     waited for, since it may never become ready. guard: raises if the next batch must not start.
     """
     unready = _unready(client, [step for step in steps if not step.data["begun"]])
@@ -192,9 +201,13 @@ def restart_workloads(
         for step in batch:
             _restart(client, step, unready=step.target in unready)
         awaited = [step.target for step in batch if step.target not in unready]
-        left = clock.watch(partial(_not_rolled_out, client, awaited), operator.not_, timeout, POLL_SECONDS)
-        if stalled := [Workload(item["kind"], item) for item in map(client.get, left) if item and pending(item)]:
-            raise _stalled(client, stalled, timeout)
+        look = partial(_unfinished, client, awaited)
+        if left := clock.watch(look, operator.not_, timeout, POLL_SECONDS, remaining=lambda items: remaining(*items)):
+            raise _stalled(client, [Workload(item["kind"], item) for item in left], timeout)
+
+
+def _unfinished(client: ApiClient, targets: Sequence[str]) -> list[dict[str, Any]]:
+    return [item for item in map(client.get, targets) if item and pending(item)]
 
 
 def _stalled(client: ApiClient, stalled: Sequence[Workload], timeout: float) -> KubeopsError:
@@ -203,7 +216,8 @@ def _stalled(client: ApiClient, stalled: Sequence[Workload], timeout: float) -> 
     ]
     scope = "none" if any(in_scope(workload.namespace, "system") for workload in stalled) else "system"
     return KubeopsError(
-        f"the rolling restart of {', '.join(map(str, stalled))} has not finished after {timeout:g} s",
+        f"the rolling restart of {', '.join(map(str, stalled))} has made no progress for {timeout:g} s "
+        "(rotate_ca_rollout_timeout)",
         seen="; ".join(f"{workload}: {cause.reason}" for workload, cause in zip(stalled, found)),
         fix=f"remove the cause (kubectl -n {stalled[0].namespace} describe {found[0].target}), {RESUME}; or "
         + BY_HAND.format(scope=scope),
