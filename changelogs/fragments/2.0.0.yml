@@ -188,7 +188,7 @@ bugfixes:
   - Rollouts - ``rotate_ca`` timed out on the DaemonSets of large clusters. Its timeout, and those for the workloads of
     add-ons and the DNS cache, now count from the last progress.
   - rotate_ca - one broken pod could leave a workload's other pods with only the old CA when the new one signed. The run
-    now replaces those of a DaemonSet, or stops and names them.
+    now stops before that, and names them.
   - rotate_ca - stopped when an operator's workload was scaled down, deleted or briefly unready.
   - move_endpoint - removed the old endpoint while kube-proxy still used it. That is now refused, and the wait for
     kube-proxy lasts as long as its restart makes progress.

@@ -23,7 +23,7 @@ description:
     restarted too, but need not become ready. A warning lists the
     owners of other old pods with a service account token, such as Jobs, bare pods, and workloads with the strategy
     C(OnDelete).
-  - Fails if such a workload keeps ready pods with only the old CA. It first replaces those of a stalled DaemonSet.
+  - Fails if such a workload keeps ready pods with only the old CA.
   - Long-running pods of operators are evicted, one of each owner at a time. If a PodDisruptionBudget protects the
     remaining ones, their node is cordoned until the operator releases them.
   - Refuses a paused Deployment and a StatefulSet with a partition, because their pods would never be replaced.
@@ -162,7 +162,7 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
             _evictions(client, params).run(guard)
             if publish.new_ca():
                 restarted = publish.restarted(client, params["restart_workloads"])
-                steps += old_pods.finish(client, restarted, publish.publication_times(client), params["timeout"], guard)
+                old_pods.wait(client, restarted, publish.publication_times(client), params["timeout"])
         unready = publish.unready(client, params["restart_workloads"])
     named.append((WAS_UNREADY if publish.new_ca() else UNREADY_TOKEN, unready))
     warnings = tuple(f"{what}: {', '.join(targets)}" for what, targets in named if targets)

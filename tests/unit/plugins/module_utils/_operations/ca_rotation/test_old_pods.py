@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import copy
 from contextlib import nullcontext
 from types import SimpleNamespace
 from typing import Any
@@ -20,18 +19,17 @@ BEFORE, PUBLISHED = "2026-11-21T11:00:00Z", "2026-11-21T12:00:00Z"
 class Cluster:
     """The new pod on w0 is broken. Every node's clock is late, so only the annotation shows that a pod is new."""
 
-    def __init__(self, kind: str = "DaemonSet", healthy: int = 2, *, starts: bool = True) -> None:
-        self.kind, self.starts = kind, starts
+    def __init__(self, kind: str) -> None:
+        self.kind = kind
         self.deleted: list[str] = []
-        self.old_spec = {"containers": [{"image": "agent:1"}]}
-        template = {"metadata": {"annotations": {publish.ANNOTATION: "new"}}, "spec": copy.deepcopy(self.old_spec)}
+        template = {"metadata": {"annotations": {publish.ANNOTATION: "new"}}, "spec": {}}
         annotations = {publish.UNREADY_ANNOTATION: "new"}
         self.item: dict[str, Any] = {
             "metadata": {"namespace": "shop", "name": "agent", "uid": "u", "generation": 2, "annotations": annotations},
-            "spec": {"replicas": healthy + 1, "template": template, "selector": {"matchLabels": {}}},
+            "spec": {"replicas": 3, "template": template, "selector": {"matchLabels": {}}},
             "status": {"observedGeneration": 2},
         }
-        self.pods = {f"w{n}": self.pod(f"w{n}", "old" if n else "new", ready=n > 0) for n in range(healthy + 1)}
+        self.pods = {f"w{n}": self.pod(f"w{n}", "old" if n else "new", ready=n > 0) for n in range(3)}
 
     def pod(self, node: str, revision: str, *, ready: bool) -> dict[str, Any]:
         metadata = {
@@ -47,23 +45,18 @@ class Cluster:
         return {"metadata": metadata, "spec": {"nodeName": node}, "status": status}
 
     def items(self, path: str, _fields: object = ()) -> list[dict[str, Any]]:
-        revision = {**self.pod("", "new", ready=False), "revision": 2}
-        found = {"pods": [*self.pods.values()], KINDS[self.kind]: [self.item], "controllerrevisions": [revision]}
+        found = {"pods": [*self.pods.values()], KINDS[self.kind]: [self.item]}
         return found.get(path.partition("?")[0].rpartition("/")[2], [])
 
     each = items
 
     def get(self, path: str) -> dict[str, Any] | None:
-        revision = {"data": {"spec": {"template": {"spec": self.old_spec}}}}
-        return {"agent": self.item, "agent-old": revision}.get(path.rpartition("/")[2])
-
-    def patch(self, _path: str, body: dict[str, Any], _kind: str) -> None:
-        self.item["metadata"]["annotations"].update(body["metadata"]["annotations"])
+        return self.item if path.endswith("/agent") else None
 
     def delete(self, path: str) -> None:
         node = path.rpartition("-")[2]
         self.deleted.append(node)
-        self.pods[node] = self.pod(node, "new", ready=self.starts)
+        self.pods[node] = self.pod(node, "new", ready=True)
 
     def require_healthy(self) -> None:
         pass
@@ -81,12 +74,6 @@ class Cluster:
             return bool(ca_publish.ensure(module)["changed"])
 
 
-def test_the_pods_of_a_stalled_daemon_set_are_replaced_once() -> None:
-    cluster = Cluster()
-    assert [cluster.publish(), cluster.publish()] == [True, False]
-    assert cluster.deleted == ["w1", "w2"]
-
-
 @pytest.mark.parametrize("kind", KINDS)
 def test_a_workload_without_a_ready_pod_does_not_stop_the_run(kind: str) -> None:
     cluster = Cluster(kind)
@@ -95,27 +82,12 @@ def test_a_workload_without_a_ready_pod_does_not_stop_the_run(kind: str) -> None
     assert not cluster.publish()
 
 
-@pytest.mark.parametrize("risk", ["quorum", "last ready pod", "other template", "surge", "data"])
-def test_a_risky_deletion_is_left_to_the_user(risk: str) -> None:
-    cluster = Cluster("StatefulSet" if risk == "quorum" else "DaemonSet", 1 if risk == "last ready pod" else 2)
-    if risk == "other template":
-        cluster.old_spec["containers"][0]["image"] = "agent:0"
-    if risk == "surge":
-        cluster.item["spec"]["updateStrategy"] = {"rollingUpdate": {"maxSurge": 1}}
-    if risk == "data":
-        for pod in cluster.pods.values():
-            pod["spec"]["volumes"] = [{"name": "data", "emptyDir": {}}]
+@pytest.mark.parametrize("kind", ["DaemonSet", "StatefulSet"])
+def test_ready_old_pods_stop_the_run_until_they_are_replaced(kind: str) -> None:
+    cluster = Cluster(kind)
     with pytest.raises(KubeopsError, match="kubectl -n shop delete pod old-w1"):
         cluster.publish()
     assert not cluster.deleted
     cluster.delete("old-w1")
     cluster.delete("old-w2")
     assert not cluster.publish()
-
-
-def test_repeated_runs_lose_only_one_pod_if_new_ones_do_not_start() -> None:
-    cluster = Cluster(healthy=4, starts=False)
-    for message in ("on w1 is not ready", "shop/old-w2, shop/old-w3"):
-        with pytest.raises(KubeopsError, match=message):
-            cluster.publish()
-    assert cluster.deleted == ["w1"]
