@@ -6,7 +6,8 @@ from __future__ import annotations
 import hashlib
 import json
 import uuid
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from datetime import datetime, timedelta, timezone
 from typing import Any
 
 Item = dict[str, Any]
@@ -184,6 +185,58 @@ def block(number: int, nodes: int = 50, pods: int = 30, replicas: int = 10, kube
         slots = range(index * replicas, (index + 1) * replicas)
         places = [(number * nodes + slot % nodes, 2 + slot // nodes) for slot in slots]
         yield from workload(number * count + index, f"team-{(number * pods + slots[0] // nodes) % NAMESPACES}", places)
+
+
+def _ago(seconds: int) -> str:
+    return f"{datetime.now(timezone.utc) - timedelta(seconds=seconds):%Y-%m-%dT%H:%M:%SZ}"
+
+
+def with_outage(items: Iterable[Item], number: int, kubelet_port: int) -> Iterator[Item]:
+    """A block in which this node, one of its last ten, has been unreachable for ten minutes.
+
+    Its pods were evicted after five, and stay Terminating. Their replacements are ready on other nodes, so the
+    workloads and budgets are complete. See Kubernetes' pkg/controller/nodelifecycle and pkg/controller/tainteviction.
+    """
+    name, since = f"node-{number}", _ago(600)
+    for item in items:
+        metadata, spec, status = (item.get(part, {}) for part in ("metadata", "spec", "status"))
+        if item["kind"] == "Node" and metadata["name"] == name:
+            taint = {"key": "node.kubernetes.io/unreachable", "timeAdded": since}
+            spec["taints"] = [{**taint, "effect": effect} for effect in ("NoSchedule", "NoExecute")]
+            status["daemonEndpoints"]["kubeletEndpoint"]["Port"] = kubelet_port
+            for condition in status["conditions"]:
+                condition.update(status="Unknown", lastTransitionTime=since, lastHeartbeatTime=_ago(650))
+                condition.update(reason="NodeStatusUnknown", message="Kubelet stopped posting node status.")
+        elif spec.get("nodeName") == name:
+            yield _replacement(item, number)
+            metadata.update(deletionTimestamp=_ago(270), deletionGracePeriodSeconds=30)
+            evicted = {"reason": "DeletionByTaintManager", "lastTransitionTime": _ago(300)}
+            status["conditions"] = [
+                *(condition for condition in status["conditions"] if condition["type"] != "Ready"),
+                *_conditions("False", "Ready", lastTransitionTime=since),
+                *_conditions("True", "DisruptionTarget", **evicted),
+            ]
+        elif item["kind"] == "EndpointSlice":
+            for endpoint in list(item["endpoints"]):
+                if endpoint["addresses"][0].startswith(f"{_subnet(number)}."):
+                    pod = {**endpoint["targetRef"], "name": f"{endpoint['targetRef']['name']}r"}
+                    address = _new_place(endpoint["addresses"][0], number)[1]
+                    item["endpoints"].append({**endpoint, "addresses": [address], "targetRef": pod})
+                    endpoint["conditions"] = {"ready": False, "serving": False, "terminating": True}
+        yield item
+
+
+def _new_place(address: str, number: int) -> tuple[str, str]:
+    """The node and address of the pod that replaces the one with this address. Each goes to another node."""
+    place = number - 10 - int(address.rpartition(".")[2])
+    return f"node-{place}", f"{_subnet(place)}.200"
+
+
+def _replacement(pod: Item, number: int) -> Item:
+    name, (place, address) = f"{pod['metadata']['name']}r", _new_place(pod["status"]["podIP"], number)
+    metadata = {key: pod["metadata"][key] for key in ("labels", "generateName", "ownerReferences")}
+    spec = {**pod["spec"], "nodeName": place}
+    return _object("Pod", name, pod["metadata"]["namespace"], metadata, spec=spec, status=_running(name, spec, address))
 
 
 def system(address: str) -> Iterator[Item]:

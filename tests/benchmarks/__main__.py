@@ -13,9 +13,10 @@ fleet         check_fleet with 50 contexts against one, and its memory for a clu
 growth        create_cluster, fresh and with nothing to do, by the number of workers
 idle          create_cluster with nothing to do against `ansible all -m ping`; also with Ansible's default settings
               and 100 ms of round-trip time
-large         the modules that read pods, against a real API server with 50 and 500 busy nodes: memory, processor time
-              and bytes read. It needs 4 GiB of memory. Then the controller's processor time for each batch, with 30
-              and 200 simulated hosts
+large         the modules that read pods, against a real API server with 50 and 500 busy nodes: memory, processor time,
+              bytes read and wall time (pass "healthy"). It needs 4 GiB of memory. Then the same with a worker that is
+              down and with API errors ("outage"), and the controller's processor time for each batch, with 30 and 200
+              simulated hosts ("hosts")
 migrate       migrate_cluster to another pod subnet and to Calico against patch_nodes with reboots, and failed requests
 node_facts    one node_facts call per node against `command: true` and `setup`
 preflight     the inventory phase of preflight for 1,000 hosts against 100: processor time
@@ -39,6 +40,7 @@ KUBEOPS_BENCH_VARIABLES  changes, diagnosis, idle, migrate, rotate_ca: extra var
 KUBEOPS_BENCH_ROUNDS     create, idle, plan_upgrade: rounds, of which the median counts (3)
 KUBEOPS_BENCH_WORKERS    growth: numbers of workers (2,8,25)
 KUBEOPS_BENCH_NODES      large: numbers of nodes, multiples of 50 (50,500)
+KUBEOPS_BENCH_PASSES     large: the passes to run (healthy,outage,hosts)
 KUBEOPS_BENCH_COMMIT     large: also measure this commit
 KUBEOPS_BENCH_HOSTS      scale, large: numbers of hosts (10,100,1000 and 30,200)
 """
