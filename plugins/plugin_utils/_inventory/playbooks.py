@@ -432,7 +432,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         inputs=("rotate_ca_authorities", "rotate_ca_made_before", "rotate_ca_until", CONFIRM),
         advised=(
             "rotate_ca_ca_valid_for", "rotate_ca_ends_within", "rotate_ca_error_budget", "rotate_ca_restart_at_once",
-            "rotate_ca_restart_workloads",
+            "rotate_ca_restart_workloads", "rotate_ca_rollout_timeout",
         ),
     ),
     Playbook(
