@@ -12,7 +12,7 @@ Server-side apply: https://kubernetes.io/docs/reference/using-api/server-side-ap
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from ..._core import clock
 from ..._core.errors import KubeopsError, LastingError, Refusal
@@ -69,19 +69,19 @@ class Kubectl:
             return {}
         return from_answer(self._run("get", "--ignore-not-found", "--output=json", *options, stdin=items))
 
-    def _apply(self, items: Iterable[Object], *options: str) -> dict[Key, Object]:
+    def _apply(self, items: Iterable[Object], *options: str, forced: bool = False) -> dict[Key, Object]:
         wanted = list(items)
         if not wanted:
             return {}
         manager = [f"--field-manager={self.field_manager}"]
-        force = ["--force-conflicts"] if self.force_conflicts else []
+        force = ["--force-conflicts"] if forced or self.force_conflicts else []
         try:
             answer = self._run("apply", "--server-side", "--output=json", *manager, *force, *options, stdin=wanted)
         except KubeopsError as error:
             if "conflict" not in error.seen:
                 raise
-            if not self.force_conflicts and self._conflicts_only_with_fixes(wanted):
-                return replace(self, force_conflicts=True)._apply(wanted, *options)
+            if not force and self._conflicts_only_with_fixes(wanted):
+                return self._apply(wanted, *options, forced=True)
             raise Refusal(
                 "other field managers own fields that the manifest sets differently",
                 seen=error.seen,
@@ -98,7 +98,7 @@ class Kubectl:
         if not any(entry.get("manager") == FIX_MANAGER for entry in entries):
             return False
         existing = [item for item in items if key(item) in live]
-        forced = replace(self, force_conflicts=True)._apply(existing, "--dry-run=server", "--show-managed-fields")
+        forced = self._apply(existing, "--dry-run=server", "--show-managed-fields", forced=True)
         return all(self._of_others(live[name]) == self._of_others(item) for name, item in forced.items())
 
     def _of_others(self, item: Object) -> list[Object]:
