@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A Cilium that someone else installed is adopted, and one without kube-proxy is upgraded under load.
+"""A Cilium that someone else installed is adopted. Another is upgraded under load, and then an older snapshot restored.
 
+That one replaces kube-proxy, unless KUBEOPS_E2E_NETWORK is cilium. KUBEOPS_E2E_NODES chooses other nodes than five.
 pytest -s shows the seconds and the failed requests of each step, and the file with each run's output.
 """
 
 from __future__ import annotations
 
 import json
+import os
 import subprocess
 import time
 from collections.abc import Callable, Iterator
@@ -30,6 +32,7 @@ from .load import items
 from .migration import said
 from .plain_kubeadm import PlainCluster
 from .test_adoption import adopt
+from .test_reset import CONFIRMED
 
 pytestmark = FULL_ONLY
 CREATE = "create_cluster"
@@ -161,12 +164,27 @@ def old(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Clust
     first, last = cilium.versions()[0], cilium.versions()[-1]
     if first == last:
         pytest.skip("the bundle has only one version of Cilium")
-    cluster = make_cluster(own_lab("old-cilium"), version, FIVE_NODES)
-    cluster.extra_vars.update(cilium.variables(first, kube_proxy=False))
-    if not cluster.sh("w2", "ls /etc/kubernetes/kubelet.conf", check=False):
+    kube_proxy = os.environ.get("KUBEOPS_E2E_NETWORK") == "cilium"
+    cluster = make_cluster(own_lab("old-cilium"), version, os.environ.get("KUBEOPS_E2E_NODES", FIVE_NODES))
+    cluster.extra_vars.update(cilium.variables(first, kube_proxy))
+    if not cluster.sh("w1", "ls /etc/kubernetes/kubelet.conf", check=False):
         create(cluster)
-    cluster.extra_vars.update(cilium.variables(last, kube_proxy=False))
+    cluster.extra_vars.update(cilium.variables(last, kube_proxy))
     return cluster
+
+
+def backups(cluster: Cluster) -> Path:
+    return cluster.inventory.with_name("before-the-upgrade")
+
+
+def restore(cluster: Cluster) -> PlaybookRun:
+    snapshot = str(min(backups(cluster).glob("etcd-*.json")).with_suffix(""))
+    return migration.succeeds(cluster, playbook="restore_etcd", kubeops_snapshot=snapshot, **CONFIRMED)
+
+
+def new_pods_work(cluster: Cluster) -> None:
+    cluster.kubectl("cp1", "delete pods -l app=traffic")
+    traffic.verify(cluster, list(cluster.nodes()))
 
 
 def patch_schema(cluster: Cluster, operation: str) -> None:
@@ -203,6 +221,7 @@ class TestUpgrade:
             return agents(old).count(last) > 1
 
         load.deploy(old)
+        migration.succeeds(old, playbook="backup_etcd", etcd_backup_controller_directory=str(backups(old)))
         favored = cgroups.favored(cgroups.detect(), Paths.from_environment().scope)
         with favored, load.running(old, f"{first} to {last}", tmp_path / "requests.log") as account:
             ended = old.run_killed_when(second_node_begun)
@@ -215,6 +234,25 @@ class TestUpgrade:
         assert not create(old).changed_hosts
         kept = None if numbers(first)[:2] == numbers(last)[:2] else first.rpartition(".")[0]
         assert helm_values(old, tmp_path).get("upgradeCompatibility") == kept
+
+    def test_an_older_snapshot_leaves_the_agents_running(self, old: Cluster) -> None:
+        def running() -> list[list[str]]:
+            return [old.containers(node, "cilium-agent") for node in old.nodes()]
+
+        before = running(), agents(old), revisions(old)
+        restore(old)
+        new_pods_work(old)
+        assert all(before[0]) and (running(), agents(old), revisions(old)) == before
+        assert not create(old).changed_hosts
+
+    def test_without_an_api_server_the_snapshots_version_returns(self, old: Cluster) -> None:
+        nodes = list(old.nodes())
+        for node in (name for name in nodes if name.startswith("cp")):
+            old.sh(node, "rm -r /var/lib/etcd/member/wal")
+            old.stop_container(node, "etcd")
+        restore(old)
+        assert agents(old) == [cilium.versions()[0]] * len(nodes)
+        new_pods_work(old)
 
 
 def helm_values(cluster: Cluster, directory: Path) -> dict[str, Any]:
