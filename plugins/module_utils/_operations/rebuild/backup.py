@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
@@ -21,7 +21,7 @@ from ..._etcd.ship import export, ship, status, unit
 from ..._etcd.ship.argspec import with_defaults
 from ..._etcd.ship.proxy import Proxy
 from ..._etcd.ship.settings import Settings, lines
-from . import keys, stored
+from . import keys
 
 
 @dataclass
@@ -52,8 +52,6 @@ def run(settings: Settings, runner: Runner) -> Outcome:
     ):
         gateway, chosen = choose(gateways, settings["member"], only=settings.get("only_member", False))
         outcome.source = described(chosen)
-        with suppress(KubeopsError):  # only a backup from before a migration can rebuild the cluster
-            settings = {**settings, "prune": False} if gateway.get(stored.MIGRATION) else settings
         with _recording(stayed):  # frees space if the retention was lowered because the disk is full
             _prune(settings)
         size = chosen.status.db_size

@@ -14,13 +14,14 @@ from types import SimpleNamespace
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError, Refusal
-from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import disk_space, snapshot_store
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import disk_space, retention, snapshot_store
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.choice import Choice, Status
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.model import Member
-from ansible_collections.kubeops.cluster.plugins.module_utils._operations.rebuild import backup
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.rebuild import backup, stored
 
 MIB = 2**20
-CLASSES = {"h": "hourly", "m": "manual", "x": "hourly"}
+CLASSES = {"h": "hourly", "m": "manual", "x": "hourly", "n": "hourly"}
+FIVE = {"retention": {"hourly": {"count": 5}}}
 SETTINGS = {
     "cluster_name": "prod", "member": "", "retention": {}, "prove": False, "canary": "", "kubernetes_version": "",
     "compression": "none", "encryption": "none", "encryption_file": "", "recipients": ["age1"], "external": False,
@@ -30,7 +31,8 @@ SETTINGS = {
 @pytest.mark.parametrize(
     ("row", "changes", "size", "free", "gone", "refused"),
     [
-        # Oldest first; x is damaged. Of 100,000 MiB, the kubelet wants 15,000.
+        # Oldest first; x is damaged, n is from a network migration that goes on.
+        # Of 100,000 MiB, the kubelet wants 15,000.
         pytest.param("hhhhh", {}, 2000, 20000, [], False, id="enough space"),
         pytest.param("hhhhh", {}, 2000, 16000, [0, 1], False, id="only as many as needed"),
         pytest.param("mmmhhhh", {}, 2000, 5000, [3, 4], False, id="manual ones and two others stay"),
@@ -40,6 +42,8 @@ SETTINGS = {
         pytest.param("hhhhh", {"prune": False}, 2000, 5000, [], False, id="pruning is off"),
         pytest.param("mmmmm", {"schedule": "manual"}, 10, 500, [], False, id="small snapshots on a full disk"),
         pytest.param("mmmh", {}, 2000, 4000, [], True, id="etcd could not defragment"),
+        pytest.param("hhnnnnnnn", FIVE, 2000, 20000, [2, 3], False, id="the retention applies in a migration"),
+        pytest.param("hhnnnnn", {}, 2000, 1000, [2, 3, 4], False, id="a long migration does not stop the timer"),
     ],
 )
 def test_a_backup_prunes_early_or_refuses(
@@ -53,10 +57,11 @@ def test_a_backup_prunes_early_or_refuses(
     refused: bool,
 ) -> None:
     made = [tmp_path / f"etcd-prod-202401{day}T010000Z-{CLASSES[kind]}.db" for day, kind in enumerate(row, start=10)]
-    for path in made:
+    for path, kind in zip(made, row):
         path.touch()
         os.truncate(path, size * MIB)
-        Path(f"{path}.json").write_text(json.dumps({"revision": 1}))
+        missing = [retention.MIGRATING] if kind == "n" else []
+        Path(f"{path}.json").write_text(json.dumps({"revision": 1, "rebuild": {"missing": missing}}))
 
     def usage(_place: str) -> SimpleNamespace:
         return SimpleNamespace(total=100_000 * MIB, free=(free + size * sum(not path.exists() for path in made)) * MIB)
@@ -68,7 +73,7 @@ def test_a_backup_prunes_early_or_refuses(
     def download() -> None:
         raise KubeopsError("the download began")
 
-    gateway = SimpleNamespace(get=lambda _key: None, snapshot=download)
+    gateway = SimpleNamespace(get={stored.MIGRATION: b"k8s" * ("n" in row)}.get, snapshot=download)
     chosen = Choice(Status(Member("1", "m1", (), ()), db_size=size * MIB), "any", quorum_lost=False)
     monkeypatch.setattr(shutil, "disk_usage", usage)
     monkeypatch.setattr(disk_space, "WATCHED_BY_KUBELET", (str(tmp_path),))
@@ -83,4 +88,5 @@ def test_a_backup_prunes_early_or_refuses(
     with pytest.raises(Refusal if refused else KubeopsError, match="disk space" if refused else "began") as raised:
         backup.run({**SETTINGS, "directory": str(tmp_path), "schedule": "hourly", **changes}, None)
     assert [at for at, path in enumerate(made) if not path.exists()] == gone
-    assert [at for at, path in enumerate(made) if f"{path} was pruned early" in str(raised.value)] == gone
+    early = [] if "retention" in changes else gone
+    assert [at for at, path in enumerate(made) if f"{path} was pruned early" in str(raised.value)] == early
