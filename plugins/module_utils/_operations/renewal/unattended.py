@@ -25,7 +25,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from ..._core import clock, duration, files
+from ..._core import clock, duration, files, paths
 from ..._core.errors import KubeopsError, Refusal
 from ..._core.runner import Programs, Runner
 from ..._kube import api
@@ -58,18 +58,24 @@ def renew(options: dict[str, Any]) -> list[str]:
         if refusal.rule not in NOT_NOW:
             raise
         return [f"skipped: {refusal.what}"]
-    stale = [] if result["changed"] else [f"run renew_certificates to {line}" for line in result["static_pods"]]
-    due = any(step["action"] == renewal.RENEW for step in result["plan"])
-    if result["changed"]:
+    # Exists while the timer's own renewal may lack restarts. A reboot makes them, and removes it.
+    begun = Path(paths.RUN, "renewal-begun")
+    remaining = begun.exists() and bool(result["plan"] or result["static_pods"])
+    due = remaining or any(step["action"] == renewal.RENEW for step in result["plan"])
+    acts = due or result["changed"]
+    stale = [] if acts else [f"run renew_certificates to {line}" for line in result["static_pods"]]
+    if acts:
         try:
             # Restarts alone may be those of a running playbook. Waiting for its lock could get the next one refused.
             with api.admin() as client, node_lock.held(client, JOB, LOCK_SECONDS if due else 0):
                 refuse_disruption(planned()["plan"], journal.unfinished())
+                begun.touch()
                 result = procedure.ensure(runner, options)
         except Refusal as refusal:
             if due or refusal.rule != node_lock.RULE:
                 raise
             return [f"skipped: {refusal.what}"]
+    begun.unlink(missing_ok=True)
     steps = [f"{step['action']} {step['target']}: {step['reason']}" for step in result["plan"]]
     return [*(steps or ["no certificate is due"]), *result["warnings"], *stale]
 
