@@ -32,7 +32,7 @@ from ..._kubeadm import (
     state,
 )
 from ..._kubeadm.installation import environment_files
-from ..._pki import check, load
+from ..._pki import check, load, policy
 from ..._version.version import minor_of, numbers
 from ..node_facts import disk_space, probe_node
 from . import breaking
@@ -186,9 +186,18 @@ def _certificates() -> dict[str, Any]:
     rows = [
         {"name": row["name"], "path": row["path"], "verdict": row["verdict"], "seconds_left": row["seconds_left"]}
         for row in result["certificates"]
-        if row["seconds_left"] is not None
+        if row["seconds_left"] is not None and not _is_self_signed(row)
     ]
     return {"certificates": rows, "certificates_note": ""}
+
+
+def _is_self_signed(row: Mapping[str, Any]) -> bool:
+    """A kubelet never renews the serving certificate that it has generated, and works on after its year has passed.
+
+    The API server does not verify it: cmd/kubelet/app/server.go (InitializeTLS), pkg/kubelet/client/kubelet_client.go.
+    """
+    is_served = row["name"] == "kubelet-server"
+    return is_served and policy.made_by_kubelet(load.certificates(files.read_bytes(row["path"]) or b""))
 
 
 def _drift(runner: Runner, pods: Mapping[str, static_pod.StaticPod], patches: str) -> dict[str, Any]:

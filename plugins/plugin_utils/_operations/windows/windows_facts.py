@@ -10,7 +10,7 @@ from datetime import datetime
 from typing import TYPE_CHECKING, Any
 
 from ..._run.host import Host
-from ..._windows import state
+from ..._windows import layout, state
 
 if TYPE_CHECKING:
     from ....module_utils._core.node_model import NodeFacts
@@ -67,5 +67,7 @@ def as_upgrade_facts(answer: Mapping[str, Any], disk_paths: Sequence[str]) -> di
 
 def _certificates(facts: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
     for path, found in facts["certificates"].items():
+        if path == layout.KUBELET_SERVER:  # self-signed, so the API server does not verify it
+            continue
         expires = datetime.fromisoformat(found["not_after"].replace("Z", "+00:00")).timestamp()
         yield {"name": path.rpartition("\\")[2], "path": path, "verdict": "", "seconds_left": expires - facts["epoch"]}

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -12,6 +13,7 @@ import yaml
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.upgrade import node
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.generate import Generated
+from ansible_collections.kubeops.cluster.plugins.module_utils._pki import expected_certificates, issue
 from ansible_collections.kubeops.cluster.plugins.module_utils._pki.check import OF_NODE
 from ansible_collections.kubeops.cluster.plugins.modules import cert_check
 
@@ -19,6 +21,21 @@ from ansible_collections.kubeops.cluster.plugins.modules import cert_check
 def test_the_check_of_certificates_gets_every_option() -> None:
     options = yaml.safe_load(cert_check.DOCUMENTATION)["options"]
     assert set(OF_NODE) == set(options) - {"fail_on"}
+
+
+@pytest.mark.parametrize(("issuer", "counts"), [("w1-ca@1", False), ("Example Corp", True)])
+def test_a_kubelets_self_signed_certificate_may_have_expired(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, issuer: str, counts: bool
+) -> None:
+    began, year, key = node.clock.now() - timedelta(days=400), timedelta(days=365), issue.make_key("ecdsa-p256")
+    ca = issue.make_ca(key, issuer, began, year)
+    __, leaf = issue.issue(issue.Leaf("w1@1", (), ("w1",), (), (issue.SERVER,)), ca, key, began, year, "ecdsa-p256")
+    (tmp_path / "kubelet.crt").write_bytes(leaf + ca)
+    kubelet = expected_certificates.Kubelet("w1", cert_dir=str(tmp_path))
+    layout = expected_certificates.Layout(kubernetes=str(tmp_path), kubelet=kubelet)
+    monkeypatch.setattr(node.check.observe, "layout", lambda **_options: layout)
+    expired = [row["name"] for row in node._certificates()["certificates"] if row["seconds_left"] < 0]
+    assert expired == ["kubelet-server"] * counts
 
 
 OWN, CLUSTERS = "featureGates:\n  Own: true\n", "featureGates:\n  Clusters: true\nfailCgroupV1: false\n"
