@@ -13,7 +13,7 @@
 #     turns.yml                  each of __rolling_update_static_pods on each control plane node, then their kubelets
 #     group.yml                  for each group of workers: turns.yml
 #       batch.yml                  for each turn, only on its hosts:
-#         check_health.yml           leave out workers that have died, and stop if too many nodes are broken
+#         check_health.yml           leave out dead workers, and stop if too many nodes are broken or a webhook is down
 #         node.yml                   drain, <change_node>, reboot.yml, restart the kubelet, <test_node>, uncordon
 #         check_error_budget.yml     stop if too many requests to the API or to an application failed
 #     <finish>, verify the cluster, <clean_up>
@@ -148,11 +148,10 @@
         cluster_verify_version: "{{ '' if __rolling_update_trial else plan_upgrade_result.road.target }}"
       when: plan_upgrade_result.road.hops | length == 0
 
-    - name: Note the success, unless a worker has failed
+    - name: Note the result
       ansible.builtin.set_fact:
-        __rolling_update_result: "{{ 'succeeded' if __migrate_cluster_outcome.finishes | default(true) else 'paused' }}"
+        __rolling_update_result: "{{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade.py:outcome').result }}"
       run_once: true
-      when: __rolling_update_done.all | default(not __rolling_update_offline.hosts | default([]))
   always:
     - name: Release the cluster lock
       kubeops.cluster.node_step:

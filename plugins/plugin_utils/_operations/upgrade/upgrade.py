@@ -69,6 +69,12 @@ class Failure(TypedDict):
     cause: str
 
 
+class Outcome(TypedDict):
+    """result: for the record of the run."""
+
+    result: str
+
+
 class Turn(TypedDict):
     """closed: why the rest waits for the next run, or empty. began: when the step's first worker began, or 0."""
 
@@ -364,6 +370,14 @@ def hop_end(host: Host, *, run: Participants) -> dict[str, Any]:
     everyone = not failed(host, run) and not run["absent"]
     waiting = host.get("plan_upgrade_workers", "every_hop") != "every_hop" and len(hops(host)) > 1
     return {"all": everyone, "version": hops(host)[0]["to"] if everyone and not waiting else ""}
+
+
+def outcome(host: Host) -> Outcome:
+    """How a run that has reached its end is recorded. Without a step, nodes that stay cordoned count as failed."""
+    done, offline = host.get("__rolling_update_done") or {}, host.get(observed.OFFLINE) or {}
+    if not done.get("all", not offline.get("hosts")):
+        return {"result": "failed"}
+    return {"result": "succeeded" if (host.get("__migrate_cluster_outcome") or {}).get("finishes", True) else "paused"}
 
 
 def refuse_short(host: Host) -> None:

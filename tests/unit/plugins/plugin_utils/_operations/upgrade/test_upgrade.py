@@ -452,3 +452,23 @@ def test_only_a_finished_worker_downloads_nothing(name: str, kubelet: str, downl
     facts = {"kubeops_upgrade": {"binaries": {"kubelet": kubelet}}}
     found = upgrade_steps.download(host(inventory_hostname=name, plan_upgrade_result=plan, ansible_facts=facts))
     assert bool(found) == downloads
+
+
+@pytest.mark.parametrize(
+    ("done", "offline", "migration", "result"),
+    [
+        (None, [], None, "succeeded"),
+        (None, ["w1"], None, "failed"),
+        ({"all": True}, ["w1"], {"finishes": True}, "succeeded"),
+        ({"all": True}, [], {"finishes": False}, "paused"),
+        ({"all": False}, [], {"finishes": False}, "failed"),
+    ],
+)
+def test_the_result_of_a_run(done: Any, offline: list[str], migration: Any, result: str) -> None:
+    registered = {
+        "__rolling_update_done": done,
+        "__rolling_update_offline": {"hosts": offline},
+        "__migrate_cluster_outcome": migration,
+    }
+    here = host(**{name: value for name, value in registered.items() if value})
+    assert upgrade.outcome(here) == {"result": result}
