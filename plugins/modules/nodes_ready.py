@@ -51,6 +51,10 @@ options:
         description: Its name.
         type: str
         required: true
+  webhooks:
+    description: Also wait for admission webhooks that have no ready endpoint, and so reject writes of an upgrade.
+    type: bool
+    default: false
   timeout:
     description:
       - Seconds to wait for this control plane's API server and for nodes that are not Ready. Check mode does not wait.
@@ -70,6 +74,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import clock, timestamps
 from ..module_utils._core.module_call import run_module
+from ..module_utils._health import extensions
 from ..module_utils._kube import api_object, workload
 from ..module_utils._kube.api import ApiClient, admin, object_path
 from ..module_utils._kube.drain import extended
@@ -153,7 +158,11 @@ def run(module: AnsibleModule) -> dict[str, Any]:
         found = settled(client, module.params["nodes"], timeout, module.params["workloads"], module.params["resources"])
         lost = extended.stop(client.items(object_path("nodes", ""))) if module.params["nodes"] else None
         late = overdue(client, module.params["nodes"])
-        return {"changed": False, "not_ready": found, "overdue": late, "lost_resources": str(lost or "")}
+        result = {"changed": False, "not_ready": found, "overdue": late, "lost_resources": str(lost or "")}
+        if module.params["webhooks"]:
+            dead = clock.watch(lambda: extensions.blocking(client), operator.not_, timeout, POLL_SECONDS)
+            return {**result, "dead_webhooks": dead}
+        return result
 
 
 def main() -> None:
@@ -167,6 +176,7 @@ def main() -> None:
         "nodes": {"type": "list", "elements": "str", "required": True},
         "workloads": {"type": "list", "elements": "dict", "default": [], "options": reference},
         "resources": {"type": "list", "elements": "str", "default": []},
+        "webhooks": {"type": "bool", "default": False},
         "timeout": {"type": "int", "default": 60},
     }
     run_module(AnsibleModule(options, supports_check_mode=True), run)

@@ -5,20 +5,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from functools import cache
 from typing import Any
 from urllib.parse import quote
 
-from .._kube.api import ApiClient
-from .upgrade.webhooks import webhook_summary
+from .._kube.api import ApiClient, object_path
+from .._kube.drain.model import selected
+from .upgrade.webhooks import blocks, webhook_summary
 
 WEBHOOKS = ("validatingwebhookconfigurations", "mutatingwebhookconfigurations")
+LABELS = ("metadata.name", "metadata.namespace", "metadata.labels")
 API_SERVICES = "/apis/apiregistration.k8s.io/v1/apiservices"
 
 
-def webhooks(api: ApiClient) -> list[dict[str, Any]]:
-    """The result of webhook_summary for every webhook, and its service as namespace/name (empty for a URL)."""
+def webhooks(api: ApiClient, *, only_used: bool = False) -> list[dict[str, Any]]:
+    """The result of webhook_summary for every webhook, and its service as namespace/name (empty for a URL).
+
+    only_used: leave out a webhook for pods that is down, but selects none, such as that of a retired Istio revision.
+    """
     serving = cache(lambda service: _serving(api, service) if service else None)
     found = [
         (configuration, webhook, _service(webhook.get("clientConfig", {})))
@@ -26,7 +31,28 @@ def webhooks(api: ApiClient) -> list[dict[str, Any]]:
         for configuration in api.items(f"/apis/admissionregistration.k8s.io/v1/{resource}")
         for webhook in configuration.get("webhooks", [])
     ]
-    return [{**webhook_summary(whole, hook, serving(service)), "service": service} for whole, hook, service in found]
+    rows = [{**webhook_summary(whole, hook, serving(service)), "service": service} for whole, hook, service in found]
+    return [
+        row
+        for row, (__, hook, __) in zip(rows, found)
+        if not (only_used and blocks(row) and row["touches"] == ["pods"]) or _selects_a_pod(api, hook)
+    ]
+
+
+def blocking(api: ApiClient) -> dict[str, str]:
+    """The Services, by webhook, whose lack of endpoints makes the API reject writes that an upgrade needs."""
+    return {hook["name"]: hook["service"] for hook in webhooks(api, only_used=True) if blocks(hook)}
+
+
+def _selects_a_pod(api: ApiClient, hook: Mapping[str, Any]) -> bool:
+    """See ShouldCallHook in staging/src/k8s.io/apiserver/pkg/admission/plugin/webhook/generic/webhook.go."""
+
+    def matching(resource: str, selector: str) -> Iterator[Mapping[str, Any]]:
+        found = (item["metadata"] for item in api.each(object_path(resource, ""), LABELS))
+        return (metadata for metadata in found if selected(hook.get(selector) or {}, metadata.get("labels") or {}))
+
+    namespaces = {namespace["name"] for namespace in matching("namespaces", "namespaceSelector")}
+    return bool(namespaces) and any(pod["namespace"] in namespaces for pod in matching("pods", "objectSelector"))
 
 
 def _service(config: Mapping[str, Any]) -> str:

@@ -178,7 +178,7 @@ argument_specs:
         type: int
         default: 600
         version_added: 1.1.0
-        description: Seconds to wait for these conditions, and for a node's extended resources, such as GPUs, to return.
+        description: Seconds to wait for these conditions, and for admission webhooks and a node's extended resources, such as GPUs, to return.
       upgrade_cluster_drain_timeout:
         type: int
         default: 300

@@ -74,7 +74,7 @@ def summary(api: state.ClusterState, *, with_capacity: bool = False) -> dict[str
     """Return the facts that the upgrade gates need."""
     with ThreadPoolExecutor() as pool:
         applications = pool.submit(_applications, api, with_capacity=with_capacity)
-        return {**versions(api), "webhooks": extensions.webhooks(api), **applications.result()}
+        return {**versions(api), "webhooks": extensions.webhooks(api, only_used=True), **applications.result()}
 
 
 def versions(api: state.ClusterState) -> dict[str, Any]:

@@ -40,6 +40,11 @@ def webhook_summary(
     }
 
 
+def blocks(summary: Mapping[str, Any]) -> bool:
+    """Whether the webhook is down, so that the API rejects something that an upgrade writes."""
+    return bool(summary["fails_closed"] and summary["touches"]) and summary["serving"] is False
+
+
 def touches(rule: Mapping[str, Any]) -> list[str]:
     """The rule's resources, including wildcards, that match something that an upgrade writes."""
     groups = rule.get("apiGroups", ())

@@ -9,6 +9,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any, TypedDict
 
 from ....module_utils._core import clock
+from ....module_utils._core.errors import KubeopsError
 from ....module_utils._core.finding import some
 from ..._run import fan_out, observed
 from ..._run.control_plane import PATIENCE_SECONDS, ControlPlanes
@@ -16,7 +17,7 @@ from ..._run.host import WINDOWS, Host, unique
 from ..._run.inputs import Result
 from ..._run.maintenance import succeeded
 from ..._run.step import COLLECTION, Steps, procedure
-from .upgrade import CONTROL_PLANE, Participants, failed, operation, order, skipped
+from .upgrade import CONTROL_PLANE, GO_ON, Participants, failed, operation, order, skipped
 
 # A Node stays Ready for 50 s after its last heartbeat (node-monitor-grace-period of kube-controller-manager). That
 # time begins again when the controller manager has restarted, and has been elected.
@@ -60,14 +61,17 @@ def readiness(
     if "gate.nodes" in skipped(host):
         return {"dead": [], "begun": unique(begun, batch)}
 
-    def look(without: Sequence[str], timeout: int = 0) -> Result:
-        options = {"nodes": [node for node, name in run["hosts"].items() if name not in without], "timeout": timeout}
-        return succeeded(control_planes.run(f"{COLLECTION}nodes_ready", options, patience=PATIENCE_SECONDS)[1])
+    def look(without: Sequence[str], timeout: int = 0, *, webhooks: bool = False) -> Result:
+        nodes = [node for node, name in run["hosts"].items() if name not in without]
+        return _nodes_ready(control_planes, nodes=nodes, timeout=timeout, webhooks=webhooks)
 
     def not_ready(found: Result) -> set[str]:
         return {run["hosts"][name] for name in found.get("not_ready") or ()}
 
-    found = look(dead)
+    found = look(dead, webhooks=not (host["ansible_check_mode"] or "gate.webhooks" in skipped(host)))
+    if found.get("dead_webhooks"):
+        _await_webhooks(control_planes, host)
+        found = look(dead)
     suspects = {*batch, *broken, *not_ready(found), *(run["hosts"][name] for name in found.get("overdue") or ())}
     suspects &= set() if all_or_none else dispensable(host, begun)
     silent = unreachable(control_planes, host, sorted(suspects - {*dead}))
@@ -94,6 +98,21 @@ def readiness(
         "begun": unique(begun, batch),
         "warnings": [warning] if died else [],
     }
+
+
+def _nodes_ready(control_planes: ControlPlanes, **options: object) -> Result:
+    return succeeded(control_planes.run(f"{COLLECTION}nodes_ready", options, patience=PATIENCE_SECONDS)[1])
+
+
+def _await_webhooks(control_planes: ControlPlanes, host: Host) -> None:
+    """The last drain may have evicted a webhook. Until it is back, pods that a drain evicts cannot be created again."""
+    timeout = int(host["upgrade_cluster_wait_timeout"])
+    if dead := _nodes_ready(control_planes, nodes=[], timeout=timeout, webhooks=True)["dead_webhooks"]:
+        raise KubeopsError(
+            f"admission webhooks with failurePolicy Fail are down, so the {operation(host)} has stopped",
+            seen=some([f"the Service {service} of {name} has no ready endpoint" for name, service in dead.items()]),
+            fix=f"start the pods of that Service, or set failurePolicy: Ignore if the webhook rejects them, {GO_ON}",
+        )
 
 
 def dispensable(host: Host, begun: Sequence[str]) -> set[str]:

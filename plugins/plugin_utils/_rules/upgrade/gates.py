@@ -16,6 +16,7 @@ from ....module_utils._core.interpreter import install_command
 from ....module_utils._core.paths import MANIFESTS, RELEASES
 from ....module_utils._etcd.quorum import quorum
 from ....module_utils._health.upgrade.assemble import CONTROL_PLANE, Seen
+from ....module_utils._health.upgrade.webhooks import blocks
 from ....module_utils._kube.drain import facts as drain_facts
 from ....module_utils._kube.drain import predict
 from ....module_utils._kube.drain.down_nodes import GRACE_SECONDS
@@ -85,7 +86,7 @@ def gates(seen: Seen, limits: Limits, target: Minor, etcd_copies: int = 1, idle:
             _drift(seen),
             unread("the files", seen.unobserved),
         ),
-        verdict("gate.webhooks", "no admission webhook can block the upgrade", WEBHOOKS, _webhooks(seen)),
+        verdict("gate.webhooks", "no admission webhook can block the upgrade", WEBHOOKS, _webhooks(seen, idle)),
         verdict(
             "gate.cloud_controllers",
             "no cloud-controller-manager needs a separate upgrade",
@@ -436,15 +437,18 @@ def _kubelet_drift(name: str, facts: Mapping[str, Any]) -> Iterator[Finding]:
         yield KubeletDrift("gate.drift", WARNING, message, fix, (name,))
 
 
-def _webhooks(seen: Seen) -> Iterator[Finding]:
+def _webhooks(seen: Seen, idle: bool) -> Iterator[Finding]:
+    """A webhook's pod may need a node that an interrupted run has left cordoned. The run uncordons it, and waits."""
+    resumes = any(node.get("cordoned_by") == "upgrade_cluster" for node in seen.cluster["drain"]["nodes"])
     for hook in seen.cluster["webhooks"]:
         if not (hook["fails_closed"] and hook["touches"]):
             continue
         about = f"admission webhook {hook['name']} (failurePolicy Fail) intercepts {', '.join(hook['touches'])}"
-        if hook["serving"] is False:
-            fix = "repair its Service, or set failurePolicy: Ignore for the upgrade"
-            yield Finding("gate.webhooks", ERROR, f"{about}, and its Service has no ready endpoint", fix, ("cluster",))
-        else:
+        if blocks(hook):
+            fix = "repair its Service, or set failurePolicy: Ignore for this run"
+            level = WARNING if resumes else ERROR
+            yield Finding("gate.webhooks", level, f"{about}, and its Service has no ready endpoint", fix, ("cluster",))
+        elif not idle:
             fix = (
                 "run several replicas with a PodDisruptionBudget, and check that it supports the target version's APIs"
             )

@@ -43,7 +43,7 @@ GATES = frozenset(
     f"gate.{name}"
     for name in (
         "alone", "observed", "nodes", "components", "manifests", "disk", "certificates",
-        "etcd", "quorum", "learner", "alarm",
+        "etcd", "quorum", "learner", "alarm", "webhooks",
     )
 )  # fmt: skip
 # The changes for each node, each with change, reason and seconds.

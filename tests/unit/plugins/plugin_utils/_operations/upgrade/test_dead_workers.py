@@ -113,6 +113,32 @@ def test_a_gate_that_is_switched_off_does_not_ask_again() -> None:
     assert found == ({"dead": [], "begun": ["w1", "w2", "w3"]}, "")
 
 
+class WithWebhook(Cluster):
+    """Its nodes are Ready, and a webhook has no endpoint for this many seconds."""
+
+    def __init__(self, seconds: int) -> None:
+        super().__init__("", "")
+        self.seconds = seconds
+
+    def run(self, _module: str, options: dict[str, Any], **_more: Any) -> tuple[str, dict[str, Any]]:
+        is_dead = options.get("webhooks") and options["timeout"] < self.seconds
+        return "cp1", {"dead_webhooks": {"kyverno/validate": "kyverno/kyverno-svc"} if is_dead else {}}
+
+
+@pytest.mark.parametrize(
+    ("seconds", "given", "stops"),
+    [
+        (200, {}, False),
+        (601, {}, True),
+        (601, {"plan_upgrade_result": planned(skipped="gate.webhooks")}, False),
+        (601, {"ansible_check_mode": True}, False),
+    ],
+)
+def test_no_batch_begins_while_a_webhook_rejects_pods(seconds: int, given: dict[str, Any], stops: bool) -> None:
+    said = refused(lambda: checked(WithWebhook(seconds), upgrade_cluster_wait_timeout="600", **given))
+    assert ("kyverno/validate" in said) is stops
+
+
 def test_a_dead_worker_counts_as_unavailable() -> None:
     most = {"plan_upgrade_result": planned(most=2), "upgrade_cluster_max_unavailable": 2}
     assert "more than 2 workers unavailable" in checked(Cluster("w5", "w5"), **most)[1]

@@ -33,6 +33,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.upgrade.pla
     plan,
     plan_without_cluster,
 )
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._windows.layout import KUBELET_SERVER
 
 from tests.role_variables import Variables
 
@@ -171,7 +172,7 @@ def test_a_windows_worker_goes_along_with_what_windows_says_of_it() -> None:
         "files": {"C:\\etc\\kubernetes\\kubelet.conf": "ab", "C:\\k\\rotate-containerd-log.ps1": "cd"},
         "free_bytes": 50 * 1024**3,
         "epoch": 1767225600,
-        "certificates": {"C:\\k\\a.pem": ends},
+        "certificates": {"C:\\k\\a.pem": ends, KUBELET_SERVER: {"not_after": "2025-01-01T00:00:00Z"}},
     }
     nodes["win1"] = as_upgrade_facts({"windows": seen}, ["/"])["ansible_facts"]["kubeops_upgrade"]
     made = planned(cluster, nodes)
@@ -320,6 +321,11 @@ def dead_webhook(cluster: Data, nodes: Data) -> None:
     cluster["webhooks"] = [{"name": "policy/pods", "fails_closed": True, "touches": ["pods"], "serving": False}]
 
 
+def dead_webhook_after_an_interrupted_drain(cluster: Data, nodes: Data) -> None:
+    dead_webhook(cluster, nodes)
+    cluster["drain"]["nodes"][-1] |= {"unschedulable": True, "cordoned_by": "upgrade_cluster"}
+
+
 def webhook(cluster: Data, nodes: Data) -> None:
     cluster["webhooks"] = [{"name": "policy/pods", "fails_closed": True, "touches": ["pods"], "serving": True}]
 
@@ -435,6 +441,7 @@ FAULTS: list[tuple[Callable[[Data, Data], None], dict[str, str]]] = [
     (kubelet_changed_by_hand, {"gate.drift": "warning"}),
     (kubelet_not_compared, {"gate.drift": "warning"}),
     (dead_webhook, {"gate.webhooks": "error"}),
+    (dead_webhook_after_an_interrupted_drain, {"gate.webhooks": "warning"}),
     (webhook, {"gate.webhooks": "warning"}),
     (customised, {"gate.customisations": "warning"}),
     (coredns_changed_by_hand, {"gate.customisations": "error"}),

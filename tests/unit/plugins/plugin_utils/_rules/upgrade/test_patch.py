@@ -13,7 +13,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._plan.decide impor
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.upgrade import patch
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.upgrade.gates import Limits
 
-from .test_gates import Data, everything, member_down, not_ready
+from .test_gates import Data, dead_webhook, everything, member_down, not_ready, webhook
 
 PACKAGES = {"change": "install 2 packages", "reason": "newer in the repositories: curl, libc6", "seconds": 90}
 REBOOT = {"change": "reboot", "reason": "there is /run/reboot-required", "seconds": 120}
@@ -61,7 +61,13 @@ def test_unknown_packages_are_reported_and_drain_nothing(work: list[Data], told:
 
 
 @pytest.mark.parametrize(
-    ("fault", "rule"), [(not_ready, "gate.nodes"), (member_down, "gate.quorum"), (member_down, "gate.etcd")]
+    ("fault", "rule"),
+    [
+        (not_ready, "gate.nodes"),
+        (member_down, "gate.quorum"),
+        (member_down, "gate.etcd"),
+        (dead_webhook, "gate.webhooks"),
+    ],
 )
 def test_the_rules_of_upgrades_refuse_it(fault: Any, rule: str) -> None:
     cluster, nodes = everything()
@@ -77,6 +83,12 @@ def test_what_kubeadm_would_write_does_not_matter() -> None:
     cluster, nodes = everything()
     nodes["cp1"]["drift"] = {"kube-scheduler": "a diff"}
     assert planned({"cp1": [REBOOT]}, cluster, nodes).errors == []
+
+
+def test_a_webhook_that_works_is_no_warning_without_a_new_version() -> None:
+    cluster, nodes = everything()
+    webhook(cluster, nodes)
+    assert {entry.status for entry in planned({"cp1": [REBOOT]}, cluster, nodes).verdicts} == {"ok"}
 
 
 @pytest.mark.parametrize(
