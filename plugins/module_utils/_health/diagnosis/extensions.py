@@ -16,6 +16,7 @@ from ..._kube.api import MERGE_PATCH, ApiClient, object_path
 from ..._kubeadm import logs
 from ..state import uncached
 from . import services
+from .containers import NAMESPACES
 
 CONFIGURATIONS = ("validatingwebhookconfiguration", "mutatingwebhookconfiguration")
 ADMISSION = "admissionregistration.k8s.io/v1"
@@ -116,7 +117,7 @@ def _dry_runs(api: ApiClient, node: str, namespaces: Iterable[str]) -> dict[str,
         "changes to Nodes": ("PATCH", object_path("nodes", node)),
         **{
             f"new pods in {name}": ("POST", object_path("pods", "", name))
-            for name in ("default", "kube-system", *namespaces)
+            for name in ("default", *NAMESPACES, *namespaces)
         },
     }
 

@@ -38,7 +38,10 @@ CULPRITS = (
     ("ServiceAccount", r'serviceaccount "([^"]+)" not found'),
 )
 NAMESPACED = ("ResourceQuota", "LimitRange", "PodSecurity", "ServiceAccount")
-MALFUNCTION = re.compile(r"failed to configure (binding|policy)|compilation (error|failed)|denying all modifications")
+# A binding may deny each namespace that has no parameter on purpose: CollectParams in plugin/policy/generic.
+MALFUNCTION = re.compile(
+    r"failed to configure (binding|policy)(?!: no params found)|compilation (error|failed)|denying all modifications"
+)
 # diagnosis/extensions.py reports webhooks that are down.
 _NO_VERDICT = re.compile(r"failed calling webhook|not support dry run|not yet (ready|synced)|being terminated|User \"")
 
@@ -186,6 +189,9 @@ def _located(api: ApiClient, kind: str, name: str, namespace: str) -> dict[str, 
             for item in api.items(object_path(f"{resource}s", "", group=ADMISSION)):
                 if any(hook["name"] == name for hook in item.get("webhooks") or ()):
                     found["configuration"] = f"{resource} {item['metadata']['name']}"
+    elif kind == "ValidatingAdmissionPolicyBinding":
+        binding = api.get(object_path("validatingadmissionpolicybindings", name, group=ADMISSION)) or {}
+        found["parameter_namespace"] = binding.get("spec", {}).get("paramRef", {}).get("namespace", "")
     elif kind == "LimitRange":
         ranges = [limit_range["metadata"] for limit_range in api.items(object_path("limitranges", "", namespace))]
         found["name"] = max(ranges, key=lambda limit_range: limit_range["creationTimestamp"], default={"name": ""})[

@@ -34,6 +34,8 @@ _STORAGE = ("api.etcd_quorum", "api.etcd_space", "api.etcd_split_brain")
 _OBJECTS = ("objects.control_plane", "objects.discovery")
 _WRITES = (*_STORAGE, *_OBJECTS, "api.webhook", "job.admission", "job.lease")
 _API = (*_WRITES, "api.load_balancer")
+# Admission rejects only what applications create. The second is a webhook whose pods are ready, but out of reach.
+NO_NEW_PODS, WEBHOOK_CUT_OFF = _ADMISSION = ("api.no_new_pods", "api.webhook_cut_off")
 # Stands for every cause in a node's live state.
 LIVE = "live"
 _TEST = (LIVE, *_POD_NETWORK, *_TRAFFIC, "network.blocked")
@@ -94,6 +96,7 @@ ANY_HOST: Mapping[str, tuple[str, ...]] = {
     "kube-scheduler.idle": (*_API, "job.flow_control"),
     "pods.lacking": (
         *_WRITES,
+        *_ADMISSION,
         *_ADDONS,
         "job.scheduling",
         "dns.taints",
@@ -115,8 +118,9 @@ ANY_HOST: Mapping[str, tuple[str, ...]] = {
     "kube-controller-manager.exited": _WRITES,
     "kube-scheduler.exited": _WRITES,
     "api.idle_webhook": (*_POD_NETWORK, *_TRAFFIC, *_API, "pods.sandbox"),
+    WEBHOOK_CUT_OFF: ("pods.agent", "proxy.down", *_TRAFFIC),
     "api.aggregated_pods": (*_POD_NETWORK, *_TRAFFIC, *_API, *_ADDONS, "pods.sandbox"),
-    "pods.endpoints": (*_WRITES, *_ADDONS, "job.scheduling", "job.flow_control"),
+    "pods.endpoints": (*_WRITES, *_ADMISSION, *_ADDONS, "job.scheduling", "job.flow_control"),
     "kubelet.controller_manager": _API,
     "kubelet.signer": (*_API, "objects.join"),
     "kubelet.not_ready": _API,
@@ -141,7 +145,7 @@ ANY_HOST: Mapping[str, tuple[str, ...]] = {
         "dns.policy",
         "kubelet.node_deleted",
     ),
-    "test.start": (*_API, *_IDLE, "job.scheduling", "job.flow_control"),
+    "test.start": (*_API, *_ADMISSION, *_IDLE, "job.scheduling", "job.flow_control"),
     "test.remote": ("pods.agent", "pods.routes", "network.blocked"),
     "test.large": ("pods.mtu",),
     "test.api": ("network.blocked",),
@@ -169,7 +173,7 @@ ANY_HOST: Mapping[str, tuple[str, ...]] = {
 # A cause, and unrelated ones that its repair needs to be repaired first.
 REPAIRED_AFTER: Mapping[str, tuple[str, ...]] = {
     "api.etcd_space": _ETCD,
-    **dict.fromkeys(("job.admission", "job.scheduling", "api.webhook"), ("objects.admin",)),
+    **dict.fromkeys(("job.admission", "job.scheduling", "api.webhook", *_ADMISSION), ("objects.admin",)),
 }
 
 # How a fault of each component shows. A difference in its files, of the kind files.COMPONENT, explains these findings

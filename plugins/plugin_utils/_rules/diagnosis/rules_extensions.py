@@ -9,7 +9,9 @@ import shlex
 from collections.abc import Callable, Iterator, Sequence
 
 from ....module_utils._core import paths
+from ....module_utils._health.diagnosis.containers import NAMESPACES
 from ....module_utils._health.diagnosis.parts import Backend, Webhook
+from .effects import NO_NEW_PODS, WEBHOOK_CUT_OFF
 from .model import CLUSTER, LIKELY, Cause, Evidence, Row
 from .remedy import Command, Fix, kubectl, patch_call, query
 
@@ -21,7 +23,12 @@ def webhooks(seen: Evidence) -> Iterator[Cause]:
         names = ", ".join(hook["name"] for hook in hooks if hook["blocks"])
         what = f"the admission webhook {names} is not responding, and blocks {', '.join(blocked)}"
         lines = [line for hook in hooks for line in _about(hook)]
-        yield Cause("api.webhook", (CLUSTER,), what, tuple(lines), _bypass(_in_the_way(hooks)))
+        kind = admission_kind(seen, blocked)
+        ready = all(hook["backend"].get("serving") for hook in hooks if hook["blocks"])
+        # The pod network's repair may need new pods, and so the bypass.
+        if kind and ready and not any(f"new pods in {name}" in blocked for name in NAMESPACES):
+            kind = WEBHOOK_CUT_OFF
+        yield Cause("api.webhook", (CLUSTER,), what, tuple(lines), _bypass(_in_the_way(hooks)), kind=kind)
         return
     for hook in hooks:
         what = f"the admission webhook {hook['name']} is not responding, and blocks writes to {_resources([hook])}"
@@ -30,6 +37,13 @@ def webhooks(seen: Evidence) -> Iterator[Cause]:
             "repair its pods. If it was uninstalled, delete its configuration", shown
         )
         yield Cause("api.webhook", (CLUSTER,), what, _about(hook), fix, LIKELY, "api.idle_webhook")
+
+
+def admission_kind(seen: Evidence, blocked: Sequence[str]) -> str:
+    """Empty if these rejected writes can break the cluster's components, whose mirror pods are in kube-system."""
+    lacking = any(workload["lacking"] for workload in seen.cluster.get("workloads") or ())
+    system = any(not write.startswith("new ") or write.endswith(" kube-system") for write in blocked)
+    return "" if lacking or system else NO_NEW_PODS
 
 
 def _in_the_way(hooks: Sequence[Webhook]) -> list[Webhook]:

@@ -26,7 +26,7 @@ from .remedy import (
     query,
     shell,
 )
-from .rules_extensions import about_service, removal, scale_up
+from .rules_extensions import about_service, admission_kind, removal, scale_up
 
 RESTART_KUBELET = shell("systemctl restart kubelet")
 FINALIZER = (
@@ -53,7 +53,7 @@ def admission(seen: Evidence) -> Iterator[Cause]:
     ):
         lines = (f"dry run: {rejection['message']}", *(f"{name} cannot create pods" for name in rejection["workloads"]))
         what = f"{culprit(rejection)} blocks {', '.join(rejection['blocks'])}"
-        kind = "job.account" if rejection["kind"] == "ServiceAccount" else ""
+        kind = "job.account" if rejection["kind"] == "ServiceAccount" else admission_kind(seen, rejection["blocks"])
         yield Cause("job.admission", (CLUSTER,), what, lines, admit(rejection, rejection["message"]), kind=kind)
 
 
@@ -84,7 +84,8 @@ def admit(rejection: Row, message: str) -> Fix:
     if kind in ("", "webhook"):
         text = "correct the admission plugins in kubeops_api_server_extra_args. create_cluster applies the inventory"
         return Fix(text, CREATE_CLUSTER, risk="it restarts the API servers, and reverts manual changes to their flags")
-    if MALFUNCTION.search(message):
+    # If all namespaces share the missing parameter, the binding admits nothing.
+    if MALFUNCTION.search(message) or (rejection.get("parameter_namespace") and "no params found" in message):
         # A binding that only warns would still deny without its parameter (addConfigError in policy/validating).
         return removal("correct it, or remove it for now", UNCHECKED, kind.lower(), rejection["name"], namespace)
     return Fix(
