@@ -55,6 +55,8 @@ TABLES = {
     "cluster/warning-events.txt": "/api/v1/events?limit=1000&fieldSelector=type%3DWarning",
     "cluster/system-events.txt": "/api/v1/namespaces/kube-system/events?limit=500",
 }
+# Other events of applications can have anything, such as the output and the URL of a probe (pkg/kubelet/prober).
+CLUSTER_REASONS = ("FailedScheduling", "FailedCreatePodSandBox", "NetworkNotReady", "FailedAttachVolume", "Evicted")
 ROOT = Path("/")
 POD_LOGS, GIVEN = "logs/pods", "the arguments and variables of containers, to hide them in logs"
 CUT = "[earlier lines are left out]\n"
@@ -158,7 +160,9 @@ def _row(item: dict[str, Any]) -> list[Any]:
     """An event, or the status of a Node or a pod."""
     if about := item.get("involvedObject"):
         name = "/".join(filter(None, map(about.get, ("kind", "namespace", "name"))))
-        return [item.get("lastTimestamp") or item.get("eventTime"), name, item.get("reason"), item.get("message")]
+        system = about.get("kind") == "Node" or about.get("namespace") in containers.NAMESPACES
+        message = item.get("message") if system or item.get("reason") in CLUSTER_REASONS else redaction.HIDDEN
+        return [item.get("lastTimestamp") or item.get("eventTime"), name, item.get("reason"), message]
     status = item.get("status", {})
     detail = status.get("phase") or status.get("nodeInfo", {}).get("kubeletVersion")
     return [

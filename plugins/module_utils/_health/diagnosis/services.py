@@ -13,7 +13,7 @@ from urllib.parse import quote
 
 from ..._kube.api import ApiClient, object_path
 from ..._kubeadm import logs
-from ..verify.model import pod_condition
+from ..system_objects.addon_probe import ACTIVE
 from .parts import Backend, Claim
 
 # Services without endpoints that are examined. More are not needed to find a cause.
@@ -24,9 +24,13 @@ SERVICE_OF = "kubernetes.io/service-name"
 
 
 def idle(api: ApiClient) -> list[Backend]:
-    """Services whose pods are not ready, or are missing although no workload was scaled to zero."""
+    """Services whose pods are not ready, or are missing although no workload was scaled to zero.
+
+    A headless Service only lists pods, and often none: Prometheus has one for each component that a cluster may run.
+    """
     slices = api.items(f"/apis/{DISCOVERY}/endpointslices", ("metadata.labels", "endpoints.conditions.ready"))
-    found = without_endpoints(api.items(object_path("services", ""), ("spec.selector", "spec.type")), slices)
+    every = api.items(object_path("services", ""), ("spec.selector", "spec.type", "spec.clusterIP"))
+    found = without_endpoints((service for service in every if service["spec"].get("clusterIP") != "None"), slices)
     with ThreadPoolExecutor(MAX_IDLE) as pool:
         return [service for service in pool.map(partial(_behind, api), found[:MAX_IDLE]) if not service["stopped"]]
 
@@ -87,7 +91,7 @@ def _behind(api: ApiClient, service: Mapping[str, Any]) -> Backend:
     """The pods that match its selector. Without any, the workload that has no replicas, or that cannot create them."""
     namespace, selector = service["metadata"]["namespace"], service["spec"]["selector"]
     text = ",".join(f"{key}={value}" for key, value in selector.items())
-    pods = api.items(f"{object_path('pods', '', namespace)}?labelSelector={quote(text, safe='')}")
+    pods = api.items(f"{object_path('pods', '', namespace)}?{ACTIVE}&labelSelector={quote(text, safe='')}")
     workloads = {
         f"{kind}/{item['metadata']['name']}": item
         for kind in (() if pods else ("deployment", "statefulset"))
@@ -97,10 +101,17 @@ def _behind(api: ApiClient, service: Mapping[str, Any]) -> Backend:
     return {
         "name": f"{namespace}/{service['metadata']['name']}",
         "selector": text,
-        "pods": [f"{pod['metadata']['name']}: {pod_condition(pod).reason}" for pod in pods[:3]],
+        "pods": [f"{pod['metadata']['name']}: {_reasons(pod)}" for pod in pods[:3]],
         "stopped": next((name for name, item in workloads.items() if item["spec"].get("replicas") == 0), ""),
         "failure": next(filter(None, (_failure(name, item) for name, item in workloads.items())), ""),
     }
+
+
+def _reasons(pod: Mapping[str, Any]) -> str:
+    """Why it is not ready, without the messages, which can have an application's log, command or variables."""
+    containers = pod["status"].get("containerStatuses", ())
+    reasons = (state.get("reason") for container in containers for state in container.get("state", {}).values())
+    return ", ".join(filter(None, reasons)) or f"{pod['status']['phase']}, but not ready"
 
 
 def _failure(name: str, workload: Mapping[str, Any]) -> str:

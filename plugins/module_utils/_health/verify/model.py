@@ -187,4 +187,7 @@ def _container_reasons(pod: Mapping[str, Any]) -> Iterable[str]:
         state = container.get("state", {})
         trouble = state.get("waiting") or state.get("terminated")
         if trouble:
-            yield f"{container['name']}: {trouble.get('reason', '')} {trouble.get('message', '')}".strip()
+            # Once it has run, the message can be its raw log: getTerminationMessage in pkg/kubelet/kuberuntime.
+            has_run = "terminated" in state and trouble.get("reason") not in ("StartError", "ContainerCannotRun")
+            message = "" if has_run else trouble.get("message", "")
+            yield f"{container['name']}: {trouble.get('reason', '')} {message}".strip()

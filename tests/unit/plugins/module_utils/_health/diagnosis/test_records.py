@@ -5,6 +5,7 @@ import base64
 import json
 import re
 import tarfile
+from contextlib import nullcontext
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -358,3 +359,26 @@ def test_the_kubelet_does_not_pass_on_a_line_of_a_pod() -> None:
     text = 'E0109 03:15:29 286 log.go:32] "Failed when parsing line in log file" line="login admin opensesame"\nok'
     cleaned = redaction.without(text, redaction.spans(text, set()))
     assert "opensesame" not in cleaned and "Failed when parsing" in cleaned and cleaned.endswith("\nok")
+
+
+@pytest.mark.parametrize(
+    ("kind", "namespace", "reason", "message", "kept"),
+    [
+        ("Pod", "shop", "Unhealthy", f"Readiness probe failed: sh: 1: {SECRET}: not found", False),
+        ("Pod", "shop", "Unhealthy", f'Liveness probe failed: Get "http://10.244.1.2/up?k={SECRET}": EOF', False),
+        ("Database", "", "CannotConnect", f"cannot parse shop/{SECRET}@db", False),
+        ("Pod", "shop", "FailedScheduling", "0/3 nodes are available: 3 Insufficient cpu.", True),
+        ("Pod", "kube-system", "Unhealthy", "Readiness probe failed: HTTP probe failed with statuscode: 503", True),
+        ("Node", "", "SystemOOM", "System OOM encountered, victim process: java, pid: 812", True),
+    ],
+)
+def test_events_of_applications_lose_their_output(saved, monkeypatch, kind, namespace, reason, message, kept):
+    event = {
+        "involvedObject": {"kind": kind, "namespace": namespace, "name": "a"},
+        "reason": reason,
+        "message": message,
+    }
+    client = SimpleNamespace(within=lambda _seconds: SimpleNamespace(get=lambda _path: {"items": [event]}))
+    monkeypatch.setattr(records.api, "admin", lambda: nullcontext(client))
+    table = saved({MANIFEST: "kind: Pod"})["cp1/cluster/warning-events.txt"]
+    assert (reason in table, message in table, SECRET in table) == (True, kept, False)
