@@ -81,6 +81,23 @@ def test_an_upgrade_that_works(old: Cluster) -> None:
     assert "The upgrade would work: Kubernetes v1.36.3" in said
 
 
+def test_a_webhook_that_the_copy_cannot_reach(old: Cluster) -> None:
+    """The new API server must write its roles before it is ready."""
+    rule = {"apiGroups": ["*"], "apiVersions": ["*"], "operations": ["*"], "resources": ["clusterroles"]}
+    service = {"namespace": "default", "name": "policy"}
+    webhook = {"name": "roles.example.com", "clientConfig": {"service": service}, "rules": [rule]}
+    configuration = {
+        "apiVersion": "admissionregistration.k8s.io/v1",
+        "kind": "ValidatingWebhookConfiguration",
+        "metadata": {"name": "roles"},
+        "webhooks": [{**webhook, "admissionReviewVersions": ["v1"], "sideEffects": "None"}],
+    }
+    old.sh("cp1", f"echo '{json.dumps(configuration)}' | kubectl --kubeconfig /etc/kubernetes/admin.conf apply -f -")
+    said = rehearse(old)
+    old.kubectl("cp1", "delete validatingwebhookconfiguration roles")
+    assert said.startswith("exit code 0"), said
+
+
 @NEEDS_RELEASES
 def test_an_object_that_the_next_version_cannot_read(old: Cluster) -> None:
     old.sh("cp1", f"echo '{json.dumps(WORKLOAD)}' | kubectl --kubeconfig /etc/kubernetes/admin.conf apply -f -")

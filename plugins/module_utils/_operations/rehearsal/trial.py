@@ -37,6 +37,7 @@ MOST_SLOW_STARTS = 3
 MOST_STARTS = 15
 DIRECT = "--watch-cache=false"  # read every list from etcd, to expose unreadable objects
 NO_SYNC = "--unsafe-no-fsync"  # the disk may be shared with the live etcd
+WEBHOOKS = ("MutatingAdmissionWebhook", "ValidatingAdmissionWebhook")
 FIXES = {
     "flags": "before the upgrade, remove it from kubeops_api_server_extra_args or kubeops_etcd_extra_args, and run "
     "create_cluster",
@@ -81,7 +82,7 @@ class Trial:
             if self._start(held, copied.ETCD, [*self.copy.etcd, NO_SYNC], self._etcd_answers):
                 self._note("etcd", began)
                 self._compare()
-                if self._start(held, copied.API_SERVER, [*self.copy.api_server, DIRECT], self._api_answers):
+                if self._start(held, copied.API_SERVER, _api_flags(self.copy.api_server), self._api_answers):
                     self._note("api", began)
                     objects = self._read()
         self._note("all", began)
@@ -95,7 +96,7 @@ class Trial:
         with ExitStack() as held, self._unless_killed():
             if not (
                 self._start(held, copied.ETCD, [*self.copy.etcd, NO_SYNC], self._etcd_answers)
-                and self._start(held, copied.API_SERVER, [*self.copy.api_server, DIRECT], self._api_answers)
+                and self._start(held, copied.API_SERVER, _api_flags(self.copy.api_server), self._api_answers)
             ):
                 raise KubeopsError(
                     "the temporary control plane does not start with this snapshot",
@@ -262,6 +263,18 @@ class Trial:
         for name, seen in errors.items():
             self._find("stored_apis", f"{self.copy.version} cannot read {name}: {seen}", STORED_FIX)
         return objects
+
+
+def _api_flags(flags: Sequence[str]) -> list[str]:
+    """Return the copy's flags. It calls no admission webhooks, because they are unreachable (pure).
+
+    An API server exits if it cannot write its version's roles: EnsureRBACPolicy in Kubernetes' pkg/registry/rbac/rest.
+    The deprecated --admission-control lists all plugins, and excludes the other two flags.
+    """
+    for plugin in WEBHOOKS:
+        flags = pod.without(pod.without(flags, "enable-admission-plugins", plugin), "admission-control", plugin)
+    disabled = [] if pod.value(flags, "admission-control") else [f"--disable-admission-plugins={','.join(WEBHOOKS)}"]
+    return [*flags, *disabled, DIRECT]
 
 
 def require_memory(limit: int) -> None:

@@ -6,6 +6,7 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
+from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any, cast
@@ -104,3 +105,37 @@ def test_a_file_that_the_api_server_would_quote_is_refused(tmp_path: Path, text:
     with pytest.raises(KubeopsError, match="not an EncryptionConfiguration") as refused:
         COPY.opening(str(tmp_path / "keys"), tmp_path)
     assert "c2VjcmV0" not in str(refused.value)
+
+
+WEBHOOKS = {"MutatingAdmissionWebhook", "ValidatingAdmissionWebhook"}
+
+
+@pytest.mark.parametrize("method", ["run", "serving"])
+@pytest.mark.parametrize(
+    ("flag", "lists"),
+    [
+        ("enable-admission-plugins=A", {"enable-admission-plugins": {"A"}, "disable-admission-plugins": WEBHOOKS}),
+        ("enable-admission-plugins=MutatingAdmissionWebhook", {"disable-admission-plugins": WEBHOOKS}),
+        ("disable-admission-plugins=A", {"disable-admission-plugins": {"A", *WEBHOOKS}}),
+        ("admission-control=A,ValidatingAdmissionWebhook", {"admission-control": {"A"}}),
+    ],
+)
+def test_the_api_server_calls_no_admission_webhook(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, method: str, flag: str, lists: dict[str, set[str]]
+) -> None:
+    """It rejects a plugin that is in both lists, and --admission-control beside either."""
+    runner: Any = Programs("", "")
+    monkeypatch.setattr(trial.network, "leave", lambda *_: None)
+    monkeypatch.setattr(trial.Trial, "_limited", lambda _, words: list(words))
+    for name in ("_restore", "_etcd_answers", "_api_answers", "_read", "_api", "_etcd"):
+        monkeypatch.setattr(trial.Trial, name, lambda *_, **__: True)
+    temporary = trial.Trial(tmp_path, runner, 0, replace(COPY, api_server=[f"--{flag}"]))
+    if method == "run":
+        temporary.run("snapshot")
+    else:
+        with temporary.serving("snapshot"):
+            pass
+    found: dict[str, set[str]] = {}
+    for name, __, plugins in (word[2:].partition("=") for word in runner.started[-1] if "admission" in word):
+        found.setdefault(name, set()).update(plugins.split(","))
+    assert found == lists
