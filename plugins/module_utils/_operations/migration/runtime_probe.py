@@ -18,7 +18,7 @@ from ..._host.runtime import cri, ownership, restart
 from ..._host.runtime.files import CONTAINERD_CONFIG, DOCKER_CONFIG, data_directory
 from ..._host.systemd.probe import read_units
 from ..._kube.api import ApiClient, config_map_data
-from ..._kubeadm import kubelet_settings
+from ..._kubeadm import disk_eviction, kubelet_settings
 from ..power import pods
 from . import runtime_settings
 from .runtime_settings import CGROUPFS, CONTAINERD, CRIO, DOCKER, KUBELET_FILES, RUNTIME_FILES, SYSTEMD
@@ -48,6 +48,7 @@ class State(TypedDict):
     imported: the images in containerd. beside: the containers in Docker Engine that belong to no pod.
     live_restore: whether they outlive its restart.
     images_mib: the size of its pods' images, or 0 if it is unknown. free_mib: the room in containerd's directory.
+    eviction_mib: the part of that room that must stay free, or the kubelet evicts pods.
     """
 
     name: str
@@ -65,6 +66,7 @@ class State(TypedDict):
     live_restore: bool
     images_mib: int
     free_mib: int
+    eviction_mib: int
 
 
 def observe(runner: Runner, _settings: Mapping[str, Any]) -> State:
@@ -77,6 +79,7 @@ def observe(runner: Runner, _settings: Mapping[str, Any]) -> State:
     units = read_units(runner, [CONTAINERD, DOCKER])
     has_docker = name == DOCKER and units[DOCKER].active
     root = data_directory(files.read_text(CONTAINERD_CONFIG) or "")
+    space = disk_space(root)
     return {
         "name": name,
         "managed": bool(name) and ownership.managed(name),
@@ -92,7 +95,8 @@ def observe(runner: Runner, _settings: Mapping[str, Any]) -> State:
         "beside": _beside() if has_docker else [],
         "live_restore": has_docker and not restart.stops_containers(runner, restart.Target((DOCKER,), (), "", 0)),
         "images_mib": _images_mib(client) if leaves else 0,
-        "free_mib": disk_space(root)["free_mib"],
+        "free_mib": space["free_mib"],
+        "eviction_mib": disk_eviction.threshold(space["total_mib"] << 20) >> 20 if leaves else 0,
     }
 
 

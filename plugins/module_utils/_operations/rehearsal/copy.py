@@ -24,7 +24,7 @@ from ..._etcd.gateway import Gateway
 from ..._etcd.programs import ETCDCTL, RESTORER, Source, static_pod_image
 from ..._kube import kubeconfig, static_pod
 from ..._kube.api import admin
-from ..._kubeadm import generate
+from ..._kubeadm import disk_eviction, generate
 from . import place, pod, stored, upgrade
 
 API_SERVER, ETCD = "kube-apiserver", "etcd"
@@ -279,7 +279,8 @@ def _copy_data(
     """Take a snapshot from the best member; returns its key statistics and the findings about the members."""
     with snapshot_store.reachable(_gateways(live), Source(runner)) as reachable:
         gateway, chosen = snapshot_store.choose(reachable, "")
-        require_room(str(directory), 2 * chosen.status.db_size)
+        reserve = disk_eviction.threshold(shutil.disk_usage(directory).total)
+        require_room(str(directory), 2 * chosen.status.db_size + reserve)
         snapshot.save(gateway.snapshot(), str(directory / SNAPSHOT))
         contents = snapshot.pages(str(directory / SNAPSHOT), deep=False)
         keys = {"revision": contents.revision, **gateway.keys_at(contents.revision)}

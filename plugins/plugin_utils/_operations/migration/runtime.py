@@ -25,6 +25,8 @@ SERVICES = {CONTAINERD: "containerd", CRIO: "CRI-O", DOCKER: "cri-dockerd"}
 IMAGE_TOOLS = {CRIO: "podman", DOCKER: "docker"}
 NODE_SECONDS = 90
 NAMES_SHOWN = 20
+# containerd also keeps the compressed layers, which the old runtimes' sizes do not include.
+IMAGE_GROWTH = 1.5
 
 
 class Before(TypedDict):
@@ -151,10 +153,16 @@ def _obstacles(scene: Scene, name: str, wanted: str) -> Iterator[Finding]:
     if state["name"] == DOCKER and root != overrides.get("root", data_directory("")):
         message = f"Docker Engine's containerd has its data in {root}, and would get another directory"
         yield Finding("migration.runtime", ERROR, message, f"add root: {root}", (name,), OVERRIDES)
-    if overrides.get("root", root) == root and state["free_mib"] < state["images_mib"]:
-        message = f"{root} has {state['free_mib']} MiB free, but containerd needs its own copy of the pods' images"
+    # The kubelet no longer removes the old runtime's images, so it could free space only by evicting pods.
+    needed = int(state["images_mib"] * IMAGE_GROWTH) + state["eviction_mib"]
+    if overrides.get("root", root) == root and state["free_mib"] < needed:
+        message = (
+            f"{root} has {state['free_mib']} MiB free, but needs {needed} for containerd's own copy of the pods' "
+            "images and the kubelet's eviction threshold"
+        )
         fix = (
-            f"free at least {state['images_mib'] - state['free_mib']} MiB there, for example by removing unused images"
+            f"free at least {needed - state['free_mib']} MiB there, for example by removing unused images, or set "
+            f"root in {OVERRIDES} to a directory on another disk"
         )
         yield Finding("migration.room", ERROR, message, fix, (name,))
 

@@ -18,7 +18,7 @@ SEEN = {
     "managed": True, "kubelet_driver": "cgroupfs", "runtime_driver": "cgroupfs", "editable": True,
     "with_driver": ["containerd", "crio", "docker"], "containerd_root": "/var/lib/containerd",
     "mounting": [], "local_images": [], "imported": [], "beside": [], "live_restore": False,
-    "images_mib": 3000, "free_mib": 3000,
+    "images_mib": 2000, "free_mib": 3000, "eviction_mib": 0,
 }  # fmt: skip
 MOVED = {"name": "containerd"}
 CHANGED = {"kubelet_driver": "systemd", "runtime_driver": "systemd"}
@@ -161,6 +161,20 @@ def test_refusals(expected, words, arguments):
     found = planned(**arguments)
     assert findings(found, "error") == {expected}
     assert words in str(found["findings"])
+
+
+@pytest.mark.parametrize(
+    ("free", "images", "refused"),
+    [
+        pytest.param(18000, 8000, True, id="image garbage collection keeps 15 to 20 % free"),
+        pytest.param(24000, 8000, True, id="the compressed layers do not fit"),
+        pytest.param(14000, 0, True, id="the old runtime has another disk, and this one is full"),
+        pytest.param(27000, 8000, False, id="enough space"),
+    ],
+)
+def test_the_images_must_fit_above_the_eviction_threshold(free, images, refused):
+    found = planned(CONTAINERD, seen={"w1": {"free_mib": free, "images_mib": images, "eviction_mib": 15000}})
+    assert findings(found, "error") == ({("room", "w1")} if refused else set())
 
 
 def test_what_resolves_a_refusal():
