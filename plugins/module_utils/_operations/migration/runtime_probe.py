@@ -45,8 +45,8 @@ class State(TypedDict):
     editable: whether the kubelet has both settings from KUBELET_FILES. with_driver: the runtimes whose files have one.
     containerd_runs, containerd_root: whether its service is enabled or running, and its data directory.
     mounting: the pods that use the runtime's socket or files. local_images: those that no registry is known to have.
-    imported: the images in containerd. beside: the containers in Docker Engine that belong to no pod.
-    live_restore: whether they outlive its restart.
+    pod_images: those that its pods name. imported: the images in containerd.
+    beside: the containers in Docker Engine that belong to no pod. live_restore: whether they outlive its restart.
     images_mib: the size of its pods' images, or 0 if it is unknown. free_mib: the room in containerd's directory.
     eviction_mib: the part of that room that must stay free, or the kubelet evicts pods.
     """
@@ -61,6 +61,7 @@ class State(TypedDict):
     containerd_root: str
     mounting: Names
     local_images: Names
+    pod_images: list[str]
     imported: list[str]
     beside: Names
     live_restore: bool
@@ -91,6 +92,7 @@ def observe(runner: Runner, _settings: Mapping[str, Any]) -> State:
         "containerd_root": root,
         "mounting": None if items is None else mounting(items, name),
         "local_images": _local_images(client, items or []) if leaves else [],
+        "pod_images": sorted({container["image"] for container in _containers(items or [])}),
         "imported": _imported(runner) if leaves and units[CONTAINERD].active else [],
         "beside": _beside() if has_docker else [],
         "live_restore": has_docker and not restart.stops_containers(runner, restart.Target((DOCKER,), (), "", 0)),
@@ -170,14 +172,17 @@ def mounting(items: Iterable[Mapping[str, Any]], name: str) -> list[str]:
     return sorted(f"{metadata['namespace']}/{metadata['name']}" for metadata in found)
 
 
+def _containers(items: Iterable[Mapping[str, Any]]) -> list[Mapping[str, Any]]:
+    specs = (item["spec"] for item in items)
+    return [container for spec in specs for container in (*spec["containers"], *spec.get("initContainers", ()))]
+
+
 def local_images(images: Mapping[str, str], items: Iterable[Mapping[str, Any]]) -> list[str]:
     """The images that pods may not pull, and those that were built or loaded here (pure). images: IDs by reference.
 
     Docker Engine has a digest only for what it has pulled or pushed. CRI-O has one for every image.
     """
-    specs = (item["spec"] for item in items)
-    containers = (container for spec in specs for container in (*spec["containers"], *spec.get("initContainers", ())))
-    never = {container["image"] for container in containers if container.get("imagePullPolicy") == "Never"}
+    never = {container["image"] for container in _containers(items) if container.get("imagePullPolicy") == "Never"}
     pulled = {found for name, found in images.items() if "@" in name and "<none>" not in name}
     tags = {name: found for name, found in images.items() if "@" not in name and "<none>" not in name}
     built = {name for name, found in tags.items() if found not in pulled or name.startswith("localhost/")}

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from typing import Any, TypedDict, cast
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding, counted, merge, some
@@ -16,6 +17,7 @@ from ....module_utils._version.version import numbers
 from ..charts.bundle import qualified
 from ..create.bundle_files import manifest
 from .model import Part, Scene, Work, not_set, work
+from .replaced_settings import loss
 
 KIND, VARIABLE = "runtime", "kubeops_container_runtime"
 OVERRIDES, PACKAGES = "container_runtime_config_overrides", "container_runtime_packages"
@@ -184,6 +186,11 @@ def _notes(scene: Scene, name: str, wanted: str) -> Iterator[Finding]:
             f"{IMAGE_TOOLS[state['name']]} save IMAGE | ctr --namespace k8s.io images import -"
         )
         yield Finding("migration.local_images", WARNING, message, fix, (name,))
+        named = set(map(qualified, state["pod_images"]))
+        if used := [image for image in images or () if qualified(image) in named]:
+            message = f"pods use images that containerd may be unable to pull: {_listed(used)}"
+            fix = "let the pods pull them from a registry, or copy them in the hook drained_node and skip this rule"
+            yield replace(loss(scene.host, "migration.images_in_use", message, fix), hosts=(name,))
     if not state["managed"]:
         message = f"the externally managed settings of {old}, such as mirrors and proxies, do not apply to containerd"
         fix = f"put those that pods need into kubeops_registry_mirrors, kubeops_node_runtimes or {OVERRIDES}"

@@ -17,7 +17,7 @@ CONTAINERD, SYSTEMD = {RUNTIME: "containerd"}, {DRIVER: "systemd"}
 SEEN = {
     "managed": True, "kubelet_driver": "cgroupfs", "runtime_driver": "cgroupfs", "editable": True,
     "with_driver": ["containerd", "crio", "docker"], "containerd_root": "/var/lib/containerd",
-    "mounting": [], "local_images": [], "imported": [], "beside": [], "live_restore": False,
+    "mounting": [], "local_images": [], "imported": [], "beside": [], "live_restore": False, "pod_images": [],
     "images_mib": 2000, "free_mib": 3000, "eviction_mib": 0,
 }  # fmt: skip
 MOVED = {"name": "containerd"}
@@ -206,6 +206,21 @@ def test_the_plan_names_what_depends_on_the_old_runtime(tmp_path):
     assert said["migration.runtime_socket", "w1"].endswith(": logs/agent-x")
     assert said["migration.docker_containers", "cp1"] == "this stops: jenkins"
     assert ("runtime_settings", "w1") in findings(found, "warning") and not findings(found, "error")
+
+
+@pytest.mark.parametrize(
+    ("seen", "skip", "refused"),
+    [
+        ({"pod_images": ["shop:latest"]}, {}, True),
+        ({"pod_images": ["docker.io/library/shop"]}, {}, True),
+        ({"pod_images": ["shop:2"]}, {}, False),
+        ({"pod_images": ["shop"], "imported": ["docker.io/library/shop:latest"]}, {}, False),
+        ({"pod_images": ["shop"]}, {"migration.images_in_use": "a hook copies it"}, False),
+    ],
+)
+def test_a_pod_must_not_lose_its_image(seen, skip, refused):
+    found = planned(CONTAINERD, seen={"cp1": {"local_images": ["shop:latest"], **seen}}, plan_upgrade_skip=skip)
+    assert findings(found, "error") == ({("images_in_use", "cp1")} if refused else set())
 
 
 def test_a_new_driver_also_restarts_docker():
