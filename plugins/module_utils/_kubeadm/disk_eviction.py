@@ -17,7 +17,7 @@ def threshold(total: int) -> int:
     """The higher of its two hard thresholds, for a file system of this size. Both numbers are bytes."""
     config = kubelet_settings.config()
     given = simple_yaml.top_level(config, "evictionHard")
-    merges = given is None or simple_yaml.scalar(config, "mergeDefaultEvictionSettings") == "true"
+    merges = given in (None, "") or simple_yaml.scalar(config, "mergeDefaultEvictionSettings") == "true"
     signals = {**(DEFAULTS if merges else {}), **(given or {})}
     return max(_bytes(signals.get(name) or "0", total) for name in DEFAULTS)
 

@@ -25,6 +25,8 @@ class DownloadError(Exception):
         # The disk has 40,000 MiB. The copy needs 4576 MiB.
         ("", 8000, True),
         ("", 10576, False),
+        ("evictionHard: null\n", 8000, True),
+        ("evictionHard: {}\n", 4576, False),
         ("evictionHard:\n  imagefs.available: 1%\n  nodefs.available: 0.5%\n", 4976, False),
         ("evictionHard:\n  nodefs.available: 5Gi\n", 9695, True),
         ("evictionHard:\n  nodefs.available: 5Gi\n", 9696, False),
