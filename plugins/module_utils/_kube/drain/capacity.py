@@ -119,8 +119,8 @@ def _topology_keys(spec: Item) -> list[str]:
 
 
 def _is_open(node: model.Node) -> bool:
-    """An upgrade first uncordons the nodes that an interrupted one has left."""
-    return node.ready and (not node.unschedulable or node.cordoned_by == "upgrade_cluster")
+    """A node that an earlier run has left cordoned stays so if its pod network is broken."""
+    return node.ready and not node.unschedulable
 
 
 def admits(node: Item, labels: Mapping[str, str], terms: Sequence[Item], tolerations: Sequence[Item]) -> bool:

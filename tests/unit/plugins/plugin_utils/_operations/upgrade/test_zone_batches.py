@@ -138,6 +138,23 @@ def test_replicas_without_a_budget_are_spread_over_batches(kind: str, together: 
     assert (len(second), len({*second} & {"w1", "w2", "w3", "w4", "w5"})) == (5, together)
 
 
+@pytest.mark.parametrize(("cordoned", "first"), [(False, ["w1", "w2"]), (True, ["w1"])])
+def test_a_worker_that_a_run_has_left_cordoned_is_no_capacity(cordoned: bool, first: list[str]) -> None:
+    """It stays cordoned if its pod network is broken. Only it has room."""
+    names = ["w1", "w2", "w3"]
+    nodes: list[Item] = [
+        {"metadata": {"name": name}, "status": {**READY, "allocatable": {"cpu": "4", "pods": "110"}}} for name in names
+    ]
+    note = "kubeops.io/cordoned-by"
+    written = {"f:spec": {"f:unschedulable": {}}, "f:metadata": {"f:annotations": {f"f:{note}": {}}}}
+    nodes[2]["metadata"] |= {"annotations": {note: "upgrade_cluster"}, "managedFields": [{"fieldsV1": written}]}
+    nodes[2]["spec"] = {"unschedulable": cordoned}
+    seen = capacity.summary(nodes, pods("w1 w2", "2", "Job"), [], [])
+    hosts = [{"name": name, "host": name} for name in names]
+    found = upgrade_order({"control_planes": [], "kubelets": names[:2]}, hosts, [], "auto", capacity=seen)
+    assert found["batches"][0] == first
+
+
 def test_workers_that_are_down_may_leave_no_room_for_a_batch() -> None:
     with pytest.raises(ValueError, match="is 1, and 1 worker"):
         large(5, max_unavailable=1, down=1)
