@@ -179,7 +179,8 @@ def backups(cluster: Cluster) -> Path:
 
 def restore(cluster: Cluster) -> PlaybookRun:
     snapshot = str(min(backups(cluster).glob("etcd-*.json")).with_suffix(""))
-    return migration.succeeds(cluster, playbook="restore_etcd", kubeops_snapshot=snapshot, **CONFIRMED)
+    chosen = {"kubeops_snapshot": snapshot, "etcd_restore_older": True, **CONFIRMED}
+    return migration.succeeds(cluster, playbook="restore_etcd", **chosen)
 
 
 def new_pods_work(cluster: Cluster) -> None:
