@@ -8,6 +8,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ..._kube.drain.model import selected
+
 # The resources that kubeadm, kubelets and drains write during an upgrade, by API group.
 WRITTEN = {
     "": (
@@ -43,6 +45,22 @@ def webhook_summary(
 def blocks(summary: Mapping[str, Any]) -> bool:
     """Whether the webhook is down, so that the API rejects something that an upgrade writes."""
     return bool(summary["fails_closed"] and summary["touches"]) and summary["serving"] is False
+
+
+def intercepts(webhook: Mapping[str, Any], pod: Mapping[str, Any], namespace: Mapping[str, Any]) -> bool:
+    """Whether the API calls the webhook to create a pod. pod, namespace: their metadata.
+
+    See Matcher in k8s.io/apiserver/pkg/admission/plugin/webhook/predicates/rules, where pods/* also matches pods.
+    CEL is not evaluated: a match condition that names the pod's namespace is taken to exclude it.
+    """
+    needed = {"operations": {"CREATE", "*"}, "apiGroups": {"", "*"}, "resources": {"pods", "*", "pods/*", "*/*"}}
+    rules = (rule for rule in webhook.get("rules") or () if rule.get("scope") != "Cluster")
+    return (
+        any(all(values.intersection(rule.get(key, ())) for key, values in needed.items()) for rule in rules)
+        and selected(webhook.get("objectSelector") or {}, pod.get("labels") or {})
+        and selected(webhook.get("namespaceSelector") or {}, namespace.get("labels") or {})
+        and not any(namespace["name"] in condition["expression"] for condition in webhook.get("matchConditions") or ())
+    )
 
 
 def touches(rule: Mapping[str, Any]) -> list[str]:

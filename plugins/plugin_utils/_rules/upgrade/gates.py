@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -60,7 +60,9 @@ class Limits:
         return replace(self, certificate_seconds=max(self.certificate_seconds, seconds))
 
 
-def gates(seen: Seen, limits: Limits, target: Minor, etcd_copies: int = 1, idle: bool = False) -> list[Verdict]:
+def gates(
+    seen: Seen, limits: Limits, target: Minor, etcd_copies: int = 1, idle: bool = False, *, drained: Collection[str]
+) -> list[Verdict]:
     """One verdict for each gate. etcd_copies: kubeadm's etcd backups on a node at once. idle: nothing to upgrade."""
     members = seen.cluster["etcd"]["members"]
     no_members = "" if members else "the etcd members could not be listed"
@@ -86,7 +88,9 @@ def gates(seen: Seen, limits: Limits, target: Minor, etcd_copies: int = 1, idle:
             _drift(seen),
             unread("the files", seen.unobserved),
         ),
-        verdict("gate.webhooks", "no admission webhook can block the upgrade", WEBHOOKS, _webhooks(seen, idle)),
+        verdict(
+            "gate.webhooks", "no admission webhook can block the upgrade", WEBHOOKS, _webhooks(seen, idle, drained)
+        ),
         verdict(
             "gate.cloud_controllers",
             "no cloud-controller-manager needs a separate upgrade",
@@ -437,14 +441,26 @@ def _kubelet_drift(name: str, facts: Mapping[str, Any]) -> Iterator[Finding]:
         yield KubeletDrift("gate.drift", WARNING, message, fix, (name,))
 
 
-def _webhooks(seen: Seen, idle: bool) -> Iterator[Finding]:
+def _webhooks(seen: Seen, idle: bool, drained: Collection[str]) -> Iterator[Finding]:
     """A webhook's pod may need a node that an interrupted run has left cordoned. The run uncordons it, and waits."""
     resumes = any(node.get("cordoned_by") == "upgrade_cluster" for node in seen.cluster["drain"]["nodes"])
     for hook in seen.cluster["webhooks"]:
         if not (hook["fails_closed"] and hook["touches"]):
             continue
         about = f"admission webhook {hook['name']} (failurePolicy Fail) intercepts {', '.join(hook['touches'])}"
-        if blocks(hook):
+        if lost := [(pod, node) for pod, node in hook.get("irreplaceable", {}).items() if node in drained]:
+            pod, node = lost[0]
+            message = (
+                f"{about}, including the creation of its only ready pod {pod}: after the drain of {node}, neither "
+                "that pod nor any other that it intercepts could be created"
+            )
+            fix = (
+                "scale it to two ready replicas, or exclude its namespace in the webhook's namespaceSelector: "
+                f"{{key: kubernetes.io/metadata.name, operator: NotIn, values: [{pod.partition('/')[0]}]}}"
+                " in matchExpressions"
+            )
+            yield Finding("gate.webhooks", ERROR, message, fix, (node,))
+        elif blocks(hook):
             fix = "repair its Service, or set failurePolicy: Ignore for this run"
             level = WARNING if resumes else ERROR
             yield Finding("gate.webhooks", level, f"{about}, and its Service has no ready endpoint", fix, ("cluster",))

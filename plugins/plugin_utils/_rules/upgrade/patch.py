@@ -164,7 +164,8 @@ def plan(seen: Seen, work: Work, options: Options) -> PatchPlan:
     batches = options.batches(Hop(tuple(due))) if due else []
     seconds = sum(max(_seconds(due[name]) for name in batch) for batch in batches)
     seconds += _seconds([*options.migration.before, *options.migration.after]) if options.migration else 0
-    found = gates(seen, options.limits.lasting(seconds), Minor(0, 0), etcd_copies=0, idle=True)
+    drained = [name for batch in batches for name in batch] if options.accepted else []
+    found = gates(seen, options.limits.lasting(seconds), Minor(0, 0), etcd_copies=0, idle=True, drained=drained)
     verdicts = [entry for entry in found if entry.rule in GATES]
     if options.accepted is not None and due:
         verdicts.append(drain_gate(seen, batches, options.accepted))

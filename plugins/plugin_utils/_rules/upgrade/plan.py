@@ -145,12 +145,13 @@ def plan(seen: Seen, clients: Mapping[str, str], options: Options, today: date) 
             line,
             _etcd_copies(intended) if wishes.etcd else 0,
             not intended.hops,
+            drained=[name for batch in _drained(intended, options) for name in batch],
         ),
         *network.gates(seen.cluster, line, running.line),
         runtime.gate(observed.nodes, minors, options.commands, migrate),
         migrations.cgroup_driver(seen, migrate),
         *breaking_changes.gates(seen, wishes.target, observed.oldest() or line),
-        *_drains(intended, seen, options),
+        *([drain_gate(seen, _drained(intended, options), options.accepted)] if options.accepted else ()),
     ]
     verdicts = setting_fixes.with_commands(verdicts, seen, apply, mixed=bool(common.refusing))
     return UpgradePlan(
@@ -204,12 +205,10 @@ def plan_without_cluster(seen: Seen, why: str, options: Options) -> UpgradePlan:
     return UpgradePlan((*verdicts, no_cluster(why)), nowhere, disruption(nowhere, seen, options), {}, support)
 
 
-def _drains(found: upgrade_path.UpgradePath, seen: Seen, options: Options) -> list[Verdict]:
-    """Check all steps together, so a node that is drained in several is reported once."""
-    if options.accepted is None:
-        return []
-    batches = dict.fromkeys(tuple(batch) for hop in found.hops for batch in options.batches(hop))
-    return [drain_gate(seen, list(batches), options.accepted)]
+def _drained(found: upgrade_path.UpgradePath, options: Options) -> list[tuple[str, ...]]:
+    """The batches of all steps together, so a node that is drained in several is reported once."""
+    hops = found.hops if options.accepted else ()
+    return list(dict.fromkeys(tuple(batch) for hop in hops for batch in options.batches(hop)))
 
 
 def disruption(found: upgrade_path.UpgradePath, seen: Seen, options: Options) -> Disruption:
