@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any
@@ -21,6 +22,8 @@ PROTOBUF = b"k8s\x00"
 # Its keys have one more path level than those of other resources.
 DEEPER = "services"
 PAGE = 250
+# An object that cannot be decoded or decrypted causes HTTP 500, but so do these errors of etcd and its client.
+_OF_ETCD = re.compile(r"etcdserver: |rpc error: |context (deadline exceeded|canceled)")
 
 
 @dataclass(frozen=True)
@@ -152,6 +155,7 @@ def unreadable(api: ApiClient, resources: Iterable[Resource]) -> tuple[int, dict
     """Read all objects of built-in resources; returns their count, and the error for each unreadable resource.
 
     Custom resources are skipped: they have their own versions, and their conversion webhooks are unreachable.
+    Raises KubeopsError for an error that says nothing about the objects, such as a timeout.
     """
     objects, errors, seen = 0, {}, set()
     for resource in resources:
@@ -162,5 +166,11 @@ def unreadable(api: ApiClient, resources: Iterable[Resource]) -> tuple[int, dict
         try:
             objects += count(api, resource)
         except KubeopsError as error:
+            if error.details.get("status") != 500 or _OF_ETCD.search(error.seen):
+                raise KubeopsError(
+                    f"it is unknown whether the temporary API server can read {name}",
+                    seen=f"{error.what}: {error.seen}",
+                    fix="run again when the host is under less load, or with a higher memory limit",
+                ) from error
             errors[name] = error.seen
     return objects, errors

@@ -166,7 +166,9 @@ class Trial:
             log = self.directory / f"{name}.{attempt}.log"
             with ExitStack() as once:
                 words = self._limited(["chroot", str(self.directory / name), f"/bin/{name}", *flags])
-                serving = once.enter_context(self.runner.serving(words, str(log), str(self.directory), {}))
+                # Go's limit is soft, and counts neither the binary nor etcd's mapped database.
+                environment = {"GOMEMLIMIT": str(self.memory // 2 * 9 // 10)}
+                serving = once.enter_context(self.runner.serving(words, str(log), str(self.directory), environment))
                 ready = self._wait(serving, answers)
                 if ready or not serving.alive():  # otherwise this method kills it
                     self.started[name] = serving

@@ -8,6 +8,8 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.http import Response
+from ansible_collections.kubeops.cluster.plugins.module_utils._kube.api import ApiClient
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.rehearsal import stored
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.rehearsal.stored import Resource, Stored
 
@@ -65,7 +67,7 @@ class Api:
 
     def each(self, path: str, page: int) -> list[dict[str, Any]]:
         if path.endswith("/broken"):
-            raise KubeopsError("refused", seen="no kind Old is registered")
+            raise KubeopsError("refused", seen="no kind Old is registered", details={"status": 500})
         return [{}] * 4
 
 
@@ -84,3 +86,33 @@ def test_objects_are_counted_and_errors_kept() -> None:
 @pytest.mark.parametrize("value", [b"", b"{", b"k8s:enc:aescbc"])
 def test_what_does_not_say_its_kind(value: bytes) -> None:
     assert stored.of_value(value) == ("", "")
+
+
+@pytest.mark.parametrize(
+    ("status", "message", "unreadable"),
+    [
+        (500, 'no kind "Workload" is registered for version "scheduling.k8s.io/v1alpha1"', True),
+        (500, "Internal error occurred: unable to transform key: no matching prefix found", True),
+        (500, "etcdserver: request timed out", False),
+        (500, "context deadline exceeded", False),
+        (504, "Timeout: request did not complete within the allotted timeout", False),
+        (429, "Too many requests, please try again later.", False),
+        (0, "timed out", False),
+    ],
+)
+def test_only_an_error_about_objects_makes_them_unreadable(
+    monkeypatch: pytest.MonkeyPatch, status: int, message: str, unreadable: bool
+) -> None:
+    def respond(*_arguments: object) -> Response:
+        if not status:
+            raise KubeopsError("the API server did not respond", seen=message)
+        return Response(status=status, headers={}, body=json.dumps({"message": message}).encode())
+
+    monkeypatch.setattr(ApiClient, "persistently", respond)
+    api, resources = ApiClient("https://127.0.0.1:1", "", ""), [Resource("v1", "pods", "Pod")]
+    if unreadable:
+        assert stored.unreadable(api, resources) == (0, {"pods": f"HTTP 500: {message}"})
+    else:
+        with pytest.raises(KubeopsError, match="it is unknown whether") as raised:
+            stored.unreadable(api, resources)
+        assert message in raised.value.seen

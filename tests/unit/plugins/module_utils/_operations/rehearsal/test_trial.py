@@ -25,10 +25,11 @@ class Programs:
     """Each start ends at once with the next of these logs; an empty one goes on running."""
 
     def __init__(self, *logs: str) -> None:
-        self.logs, self.started = list(logs), []
+        self.logs, self.started, self.environments = list(logs), [], []
 
     @contextmanager
-    def serving(self, argv: Sequence[str], log: str, *_: object) -> Iterator[Serving]:
+    def serving(self, argv: Sequence[str], log: str, _directory: str, env: object) -> Iterator[Serving]:
+        self.environments.append(env)
         self.started.append([word for word in argv if word.startswith("--")])
         said = self.logs.pop(0)
         Path(log).write_text(said)
@@ -40,7 +41,7 @@ def started(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
     monkeypatch.setattr(trial.Trial, "_limited", lambda _, words: list(words))
 
     def start(runner: Any, *flags: str) -> tuple[bool, list[str]]:
-        one = trial.Trial(tmp_path, runner, 0, COPY)
+        one = trial.Trial(tmp_path, runner, 2000, COPY)
         with ExitStack() as held:
             ready = one._start(held, copy.API_SERVER, flags, lambda: not runner.logs)
         return ready, [finding.rule for finding in one.findings]
@@ -54,6 +55,12 @@ def test_it_is_started_without_what_it_does_not_take(started: Any) -> None:
     assert ready
     assert rules == ["rehearsal.flags", "rehearsal.feature_gates"]
     assert runner.started[-1] == ["--feature-gates=Kept=true"]
+
+
+def test_go_collects_garbage_before_the_memory_limit(started: Any) -> None:
+    runner = Programs("")
+    started(runner)
+    assert runner.environments == [{"GOMEMLIMIT": "900"}]
 
 
 def test_a_flag_of_the_rehearsal_is_no_finding(started: Any) -> None:
