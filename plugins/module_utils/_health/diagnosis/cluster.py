@@ -30,6 +30,7 @@ from .parts import Kubeadm, Place, Request, Targets
 
 KUBELET_SIGNER = "kubernetes.io/kube-apiserver-client-kubelet"
 SIGNED_TOKEN = "jws-kubeconfig-"
+CALICO_POLICIES = tuple(f"/apis/crd.projectcalico.org/v1/{scope}networkpolicies" for scope in ("", "global"))
 
 
 def parts() -> dict[str, Callable[[ApiClient], Any]]:
@@ -130,7 +131,9 @@ def targets(api: ApiClient) -> Targets:
     # A terminating pod stays Ready for a while after it has stopped responding.
     pods = [pod for pod in running if "deletionTimestamp" not in pod["metadata"]]
     policies = _items(api, "/apis/networking.k8s.io/v1/networkpolicies")
-    restricted = {policy["metadata"].get("namespace", "") for policy in (*policies, *cilium.read_policies(api))}
+    calico = (policy for path in CALICO_POLICIES for policy in _items(api, path))
+    every = (*policies, *cilium.read_policies(api), *calico)
+    restricted = {policy["metadata"].get("namespace", "") for policy in every}
     service = api.get(object_path("services", "kubernetes", "default")) or {}
     return {
         "dns_address": probe.dns_address(api),

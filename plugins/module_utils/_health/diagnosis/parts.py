@@ -128,13 +128,17 @@ class Request(TypedDict):
 
 
 class Backend(TypedDict, total=False):
-    """What is behind a Service. stopped: the workload without replicas. failure: why it has no pods."""
+    """What is behind a Service. stopped: the workload without replicas. failure: why it has no pods.
+
+    starting: whether all its pods are new and without errors, or have just been deleted.
+    """
 
     name: str
     exists: bool
     serving: bool
     selector: str
     pods: list[str]
+    starting: bool
     stopped: str
     failure: str
 

@@ -13,26 +13,37 @@ from urllib.parse import quote
 
 from ..._kube.api import ApiClient, object_path
 from ..._kubeadm import logs
+from ..job.sample import age
 from ..system_objects.addon_probe import ACTIVE
 from .parts import Backend, Claim
 
 # Services without endpoints that are examined. More are not needed to find a cause.
 MAX_IDLE = 20
+START_SECONDS = 120
+KINDS = ("deployment", "statefulset")
 DISCOVERY = "discovery.k8s.io/v1"
 APPS = "apps/v1"
 SERVICE_OF = "kubernetes.io/service-name"
 
 
 def idle(api: ApiClient) -> list[Backend]:
-    """Services whose pods are not ready, or are missing although no workload was scaled to zero.
+    """Services whose pods stay unready, or are missing although no workload was scaled to zero.
 
     A headless Service only lists pods, and often none: Prometheus has one for each component that a cluster may run.
     """
     slices = api.items(f"/apis/{DISCOVERY}/endpointslices", ("metadata.labels", "endpoints.conditions.ready"))
     every = api.items(object_path("services", ""), ("spec.selector", "spec.type", "spec.clusterIP"))
     found = without_endpoints((service for service in every if service["spec"].get("clusterIP") != "None"), slices)
+    if len(found) > MAX_IDLE:
+        paths = (object_path(f"{kind}s", "", group=APPS) for kind in KINDS)
+        workloads = (
+            item for path in paths for item in api.items(path, ("spec.replicas", "spec.template.metadata.labels"))
+        )
+        stopped = [item for item in workloads if item["spec"].get("replicas") == 0]
+        found.sort(key=lambda service: any(_selects(service, item) for item in stopped))
     with ThreadPoolExecutor(MAX_IDLE) as pool:
-        return [service for service in pool.map(partial(_behind, api), found[:MAX_IDLE]) if not service["stopped"]]
+        examined = pool.map(partial(_behind, api), found[:MAX_IDLE])
+        return [service for service in examined if not (service["stopped"] or service["starting"])]
 
 
 def claims(api: ApiClient) -> list[Claim]:
@@ -94,17 +105,32 @@ def _behind(api: ApiClient, service: Mapping[str, Any]) -> Backend:
     pods = api.items(f"{object_path('pods', '', namespace)}?{ACTIVE}&labelSelector={quote(text, safe='')}")
     workloads = {
         f"{kind}/{item['metadata']['name']}": item
-        for kind in (() if pods else ("deployment", "statefulset"))
+        for kind in (() if pods else KINDS)
         for item in api.items(object_path(f"{kind}s", "", namespace, APPS))
-        if selector.items() <= (item["spec"]["template"]["metadata"].get("labels") or {}).items()
+        if _selects(service, item)
     }
     return {
         "name": f"{namespace}/{service['metadata']['name']}",
         "selector": text,
         "pods": [f"{pod['metadata']['name']}: {_reasons(pod)}" for pod in pods[:3]],
+        "starting": bool(pods) and all(map(_is_in_rollout, pods)),
         "stopped": next((name for name, item in workloads.items() if item["spec"].get("replicas") == 0), ""),
         "failure": next(filter(None, (_failure(name, item) for name, item in workloads.items())), ""),
     }
+
+
+def _selects(service: Mapping[str, Any], workload: Mapping[str, Any]) -> bool:
+    return service["metadata"]["namespace"] == workload["metadata"]["namespace"] and bool(
+        service["spec"]["selector"].items() <= (workload["spec"]["template"]["metadata"].get("labels") or {}).items()
+    )
+
+
+def _is_in_rollout(pod: Mapping[str, Any]) -> bool:
+    if deleted := pod["metadata"].get("deletionTimestamp"):
+        return age(deleted) < START_SECONDS
+    restarted = any(container["restartCount"] for container in pod["status"].get("containerStatuses", ()))
+    starts = _reasons(pod).endswith(("ContainerCreating", "PodInitializing", "not ready"))
+    return starts and not restarted and age(pod["metadata"]["creationTimestamp"]) < START_SECONDS
 
 
 def _reasons(pod: Mapping[str, Any]) -> str:

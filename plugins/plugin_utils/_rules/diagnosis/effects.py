@@ -20,7 +20,7 @@ _CREDENTIALS = ("api.expired_certificates", "kubelet.client_link")
 _KUBELET = (*_RUNTIME, *_CREDENTIALS, "kubelet.stopped", "node.silent")
 _PRESSURE = ("kubelet.memorypressure", "kubelet.diskpressure", "kubelet.pidpressure")
 # Any of these keeps pods from starting on a node.
-_PODS = (*_KUBELET, "start.image", "sandbox.runtime", "sandbox.resolver")
+_PODS = (*_KUBELET, "sandbox.runtime", "sandbox.resolver")
 _STATIC_PODS = (*_PODS, "start.manifest")
 _ETCD = (*_STATIC_PODS, "start.network", "etcd.flag", "etcd.exited", "etcd.data")
 _API_SERVER = (*_ETCD, "kube-apiserver.flag", "kube-apiserver.exited")
@@ -54,7 +54,7 @@ SAME_HOST: Mapping[str, tuple[str, ...]] = {
     "kubelet.stopped": (*_RUNTIME, *_CREDENTIALS),
     "kubelet.diskpressure": _DISK,
     "start.image": _DISK,
-    "sandbox.runtime": (*_KUBELET, "start.image", "sandbox.resolver"),
+    "sandbox.runtime": (*_KUBELET, "sandbox.resolver"),
     "etcd.data": _DISK,
     "etcd.exited": _STATIC_PODS,
     "api.etcd_quorum": _ETCD,
@@ -281,12 +281,14 @@ class Index:
         for position, cause in enumerate(causes):
             for host in ("", *cause.hosts):
                 live = (LIVE,) if cause.kind.startswith(f"{LIVE}.") else ()
-                for kind in (cause.kind, *STANDS_FOR.get(cause.kind, ()), *live):
+                own = (name for kind in cause.stands_for for name in (kind, f"instead of {kind}"))
+                for kind in (cause.kind, *STANDS_FOR.get(cause.kind, ()), *live, *own):
                     self._places.setdefault((kind, host), []).append(position)
 
     def causes_of(self, effect: Cause) -> list[int]:
         """The positions of the findings that explain this one, in ascending order."""
-        keys = [(kind, host) for kind in SAME_HOST.get(effect.kind, ()) for host in effect.hosts]
+        local = (*SAME_HOST.get(effect.kind, ()), f"instead of {effect.kind}")
+        keys = [(kind, host) for kind in local for host in effect.hosts]
         keys += [(kind, "") for kind in ANY_HOST.get(effect.kind, ())]
         for kind, kinds in STANDS_FOR.items():
             image = effect.kind == "start.image" and kind not in _NOT_ABOUT_IMAGES

@@ -69,6 +69,7 @@ class Cause:
         fix: what to do.
         certainty: one of CERTAINTY.
         kind: its name in effects.py, if that is more specific than the rule id. Not part of the result.
+        stands_for: kinds of findings on its hosts that it explains, with their effects, unlike others of its kind.
     """
 
     rule: str
@@ -78,6 +79,7 @@ class Cause:
     fix: Fix
     certainty: str = CERTAIN
     kind: str = ""
+    stands_for: tuple[str, ...] = ()
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "evidence", tuple(filter(None, self.evidence)))

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 from collections.abc import Callable, Iterator, Sequence
 
@@ -18,7 +19,9 @@ from .remedy import Command, Fix, kubectl, patch_call, query
 
 def webhooks(seen: Evidence) -> Iterator[Cause]:
     """A webhook with failurePolicy Fail is down. If it blocks pods or Leases, it may never come back by itself."""
-    hooks = seen.cluster.get("webhooks") or ()
+    suspects = seen.cluster.get("webhooks") or ()
+    down = {hook["service"] or hook["configuration"] for hook in suspects if _is_down(seen, hook)}
+    hooks = [hook for hook in suspects if (hook["service"] or hook["configuration"]) in down]
     if blocked := list(dict.fromkeys(write for hook in hooks for write in hook["blocks"])):
         names = ", ".join(hook["name"] for hook in hooks if hook["blocks"])
         what = f"the admission webhook {names} is not responding, and blocks {', '.join(blocked)}"
@@ -30,7 +33,7 @@ def webhooks(seen: Evidence) -> Iterator[Cause]:
             kind = WEBHOOK_CUT_OFF
         yield Cause("api.webhook", (CLUSTER,), what, tuple(lines), _bypass(_in_the_way(hooks)), kind=kind)
         return
-    for hook in hooks:
+    for hook in suspects:
         what = f"the admission webhook {hook['name']} is not responding, and blocks writes to {_resources([hook])}"
         shown = query(f"describe {hook['kind']} {hook['configuration']}")
         fix = scale_up(hook["backend"]) or Fix(
@@ -39,11 +42,29 @@ def webhooks(seen: Evidence) -> Iterator[Cause]:
         yield Cause("api.webhook", (CLUSTER,), what, _about(hook), fix, LIKELY, "api.idle_webhook")
 
 
+def _is_down(seen: Evidence, hook: Webhook) -> bool:
+    """A dry run also fails in a rollout or a slow moment. Proof is a Service without endpoints, or a real write."""
+    if hook["backend"].get("serving") is False:
+        return not hook["backend"].get("starting")
+    errors = (
+        *seen.pod_test.gaps,
+        *(workload["reason"] for workload in seen.cluster.get("lacking") or ()),
+        *(workload["event"] for workload in seen.cluster.get("workloads") or ()),
+    )
+    if any(re.search(rf'calling webhook \\?"{re.escape(hook["name"])}\\?"', error) for error in errors):
+        return True
+    # These leave no event: a webhook's timeout that outlasts the test, and failed renewals.
+    no_pods = any("has created no pod" in reason for reason in seen.pod_test.failed.values())
+    silent = any(seen.status_unknown(node.name) for node in seen.reachable)
+    expired = silent or bool((seen.cluster.get("job") or {}).get("leases"))
+    return any(expired if "Lease" in write else no_pods and write.startswith("new pods") for write in hook["blocks"])
+
+
 def admission_kind(seen: Evidence, blocked: Sequence[str]) -> str:
     """Empty if these rejected writes can break the cluster's components, whose mirror pods are in kube-system."""
-    lacking = any(workload["lacking"] for workload in seen.cluster.get("workloads") or ())
-    system = any(not write.startswith("new ") or write.endswith(" kube-system") for write in blocked)
-    return "" if lacking or system else NO_NEW_PODS
+    lacking = (workload["namespace"] for workload in seen.cluster.get("workloads") or () if workload["lacking"])
+    needed = {"kube-system", *lacking}
+    return "" if any(not write.startswith("new ") or write.split()[-1] in needed for write in blocked) else NO_NEW_PODS
 
 
 def _in_the_way(hooks: Sequence[Webhook]) -> list[Webhook]:

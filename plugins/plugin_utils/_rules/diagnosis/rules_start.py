@@ -5,8 +5,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from functools import partial
 
 from ....module_utils._core.errors import way_out
 from ....module_utils._core.paths import BACKUPS, ETCD_DATA, MANIFESTS, STATE
@@ -14,6 +15,7 @@ from ....module_utils._health.diagnosis import containers
 from ....module_utils._host.static_pods import STOPPED
 from ....module_utils._kubeadm import logs
 from ....module_utils._kubeadm.output import error, likely_cause
+from ....module_utils._network.cni.policy_manifest import NAME as POLICY_CONTROLLER
 from . import known_errors, rules_etcd
 from .model import (
     CERTAIN,
@@ -31,6 +33,7 @@ from .model import (
 from .remedy import CREATE_CLUSTER, FIREWALL, RESUME, Fix, container_log, inspect, journal, limited
 from .rules_api import load_balancer, rejected_flag
 from .rules_join import unjoined
+from .rules_pods import AGENTS, PROXY
 
 # runc and cri-dockerd, given a cgroup path in the other driver's format; and the kubelet's own check.
 CGROUP_SIGNS = (
@@ -52,6 +55,22 @@ IMAGE_SIGNS = (
 )
 # A missing image of an application does not explain why a node is unhealthy.
 SYSTEM_IMAGE = rf"sandbox|pause|kube-|etcd|coredns|{'|'.join(containers.NAMESPACES)}"
+SANDBOX = "the sandbox"
+# Whose image a line of the kubelet's log is about. Without an API server, only the log shows that.
+LOGGED_IMAGES = {
+    SANDBOX: "sandbox image|PodSandbox",
+    **{name: rf'StartContainer\W+for\W+{name}\\*"' for name in COMPONENTS},
+}
+# By application: the findings that its missing image explains.
+WITHOUT_IMAGE: Mapping[str, tuple[str, ...]] = {
+    SANDBOX: ("sandbox.runtime",),
+    **{name: (f"{name}.exited",) for name in COMPONENTS[:2]},
+    **{name: (f"{name}.exited", "unhealthy.control_plane") for name in COMPONENTS[2:]},
+    **dict.fromkeys((*AGENTS, POLICY_CONTROLLER), ("pods.agent",)),
+    PROXY: ("proxy.down",),
+    "kube-dns": ("dns.failing",),
+    "cilium-operator": ("cilium.operator",),
+}
 # pkg/kubelet/config/file.go.
 MANIFEST_SIGN = "process manifest file"
 FROM_INVENTORY = (
@@ -122,19 +141,23 @@ def missing_manifest(seen: Evidence) -> Iterator[Cause]:
 
 def missing_image(seen: Evidence) -> Iterator[Cause]:
     """A system pod is waiting for an image."""
-    for node in seen.reachable:
-        waiting = [quote_pod(pod) for pod in seen.pods_on(node) if "Image" in pod["reason"]]
-        line = node.search("kubelet", *IMAGE_SIGNS, within=RETRY_SECONDS, about=SYSTEM_IMAGE)
-        if waiting or (line and seen.unhealthy(node)):
-            fix = (
-                "check the image name, and the node's access to the registry (kubeops_image_repository, "
-                "kubeops_registry_mirrors, proxy). With a bundle, check that it contains the image"
-            )
-            shown = Fix(fix, journal("kubelet"))
-            if seen.variables.get("kubeops_package_source") == "bundle":
-                text = "check the image name. create_cluster imports the bundle's images that the node has lost"
-                shown = Fix(text, journal("kubelet"), limited("create_cluster"))
-            yield Cause("start.image", (node.host,), "an image cannot be pulled", (*waiting[:2], line), shown)
+    text = (
+        "check the image name, and the node's access to the registry (kubeops_image_repository, "
+        "kubeops_registry_mirrors, proxy). With a bundle, check that it contains the image"
+    )
+    fix = Fix(text, journal("kubelet"))
+    if seen.variables.get("kubeops_package_source") == "bundle":
+        text = "check the image name. create_cluster imports the bundle's images that the node has lost"
+        fix = Fix(text, journal("kubelet"), limited("create_cluster"))
+    for node in filter(seen.unhealthy, seen.reachable):
+        logged = partial(node.search, "kubelet", *IMAGE_SIGNS, within=RETRY_SECONDS)
+        found = {name: [line] for name, about in LOGGED_IMAGES.items() if (line := logged(about=about))}
+        for pod in (pod for pod in seen.pods_on(node) if "Image" in pod["reason"]):
+            found.setdefault(pod["app"] or pod["name"].rsplit("-", 2)[0], []).insert(0, quote_pod(pod))
+        for name, lines in (found or {"": [logged(about=SYSTEM_IMAGE)]}).items():
+            if any(lines):
+                what, effects = "an image cannot be pulled", WITHOUT_IMAGE.get(name, ())
+                yield Cause("start.image", (node.host,), what, tuple(lines), fix, stands_for=effects)
 
 
 def failing_container(seen: Evidence) -> Iterator[Cause]:

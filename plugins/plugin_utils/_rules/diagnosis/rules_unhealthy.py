@@ -143,6 +143,8 @@ def _pods(seen: Evidence) -> Iterator[Cause]:
         node = seen.by_name.get(pod["node"])
         if node and pod["app"] in set(node.survey.get("components", ())) - set(node.survey.get("failing", ())):
             continue  # the component itself says that it works, and its pod's status lags behind
+        if node and not node.unreachable and "Image" in pod["reason"]:
+            continue  # rules_start.py reports it
         logged = node.pod_error(pod) or node.search("kubelet", pod.get("name") or pod["app"]) if node else ""
         what = f"system pods are not ready ({pod['app']})" if pod["app"] else "system pods are not ready"
         fix = known_errors.fix_for(logged, (), Fix("read the events and logs of these pods", SYSTEM_PODS))
