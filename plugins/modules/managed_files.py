@@ -77,7 +77,7 @@ options:
         type: bool
         default: true
   program:
-    description: An executable that is installed before the files. Check mode does not compare it.
+    description: A Python zip application that needs cryptography. Check mode compares only its interpreter.
     type: dict
     suboptions:
       path:

@@ -51,10 +51,15 @@ OPTIONS: dict[str, Any] = {
 
 def run(module: Call) -> dict[str, Any]:
     """Install the program, which the units run, and then the files."""
-    given = module.params.get("program") or {}
-    installed = bool(given) and not module.check_mode and program.install(given["path"], given["content"])
+    given, runner = module.params.get("program"), Runner(module)
+    if not given:
+        return _converge(module)
+    path = given["path"]
+    wrong = program.has_wrong_python(runner, path)
+    installed = not module.check_mode and program.install(runner, path, given["content"], needs_cryptography=True)
     result = _converge(module)
-    return {**result, "changed": result["changed"] or installed}
+    steps = [{"action": "install", "target": path, "reason": "missing or outdated"}] if wrong else []
+    return {**result, "changed": result["changed"] or installed or wrong, "plan": [*result["plan"], *steps]}
 
 
 def _converge(module: Call) -> dict[str, Any]:

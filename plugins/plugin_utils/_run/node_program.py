@@ -32,13 +32,12 @@ sys.exit(main(sys.argv[1:]))
 
 
 def build(module_utils: Path, module: str) -> bytes:
-    """Return a zip application (PEP 441) whose entry point is a module's main(arguments).
+    """Return a zip application (PEP 441) whose entry point is a module's main(arguments). The node adds the shebang.
 
     module_utils: the directory of the packages. module: a dotted name below it, as ``_operations.rebuild.program``.
     """
-    buffer = io.BytesIO(b"")
-    buffer.write(b"#!/usr/bin/env python3\n")
-    with zipfile.ZipFile(buffer, "a") as archive:
+    buffer = io.BytesIO()
+    with zipfile.ZipFile(buffer, "w") as archive:
         _add(archive, "__main__.py", _MAIN.format(module=module))
         for path in sorted(_imported(module_utils, module)):
             _add(archive, f"{PACKAGE}/{path.relative_to(module_utils).as_posix()}", path.read_text(encoding="utf-8"))

@@ -44,6 +44,7 @@ def install(wanted: Settings, version: str, program: str, runner: Runner, *, che
     plan = transaction.plan()
     units = (unit.SERVICE, unit.KEYS_SERVICE)
     outdated = not Path(unit.PROGRAM).exists() or any(step.target in units for step in plan.steps)
+    outdated = outdated or programs.has_wrong_python(runner, unit.PROGRAM)
     due = is_member and (plan.changed or Path(unit.FIRST_BACKUP).exists()) and not has_backup(wanted)
     if not check:
         Path(unit.SETTINGS).parent.mkdir(mode=0o755, exist_ok=True)
@@ -53,7 +54,7 @@ def install(wanted: Settings, version: str, program: str, runner: Runner, *, che
             Path(wanted["metric_directory"]).mkdir(mode=0o755, parents=True, exist_ok=True)
         # Before the units, which record its version.
         if outdated:
-            programs.install(unit.PROGRAM, program)
+            programs.install(runner, unit.PROGRAM, program)
         transaction.apply(plan)
         transaction.verify()
     steps = [Step("install", unit.PROGRAM, "missing or outdated")] if outdated else []

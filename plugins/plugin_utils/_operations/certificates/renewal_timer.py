@@ -215,7 +215,7 @@ def timer(host: Host, *, with_program: bool = False) -> dict[str, Any] | None:
     units = [unit for unit in (TIMER, APPROVER) if unit in texts]
     program = node_program.encoded(MODULE_UTILS, "_operations.renewal.unattended") if with_program else ""
     return {
-        **({"program": {"path": PROGRAM, "content": program}} if program else {}),
+        "program": {"path": PROGRAM, "content": program},
         "files": [{"path": path, "content": text} for path, text in texts.items()],
         "services": [{"name": Path(unit).name, "enabled": True, "when_changed": [unit]} for unit in units],
     }
