@@ -8,6 +8,7 @@ from __future__ import annotations
 import base64
 import shutil
 import sys
+from functools import partial
 from pathlib import Path
 
 from ..._core import files, interpreter
@@ -23,30 +24,38 @@ print(min(36, int(version.split(".")[0])))
 """
 
 
-def _shebang(runner: Runner) -> tuple[bytes, bool]:
-    """The line for the best Python, and whether it has cryptography. The default one wins a tie: it lasts longer."""
-    pythons = [path for path in dict.fromkeys((interpreter.DEFAULT, sys.executable)) if Path(path).exists()]
-    found = {path: runner.run([path, "-I", "-c", _PROBE], check=False, timeout=60) for path in pythons}
-    versions = {path: int(result.stdout) for path, result in found.items() if result.rc == 0}
-    python = max(versions, key=versions.__getitem__, default=sys.executable)
-    return f"#!/usr/bin/env {python}\n".encode(), bool(versions.get(python))
+def _cryptography(runner: Runner, python: str) -> int:
+    """What _PROBE prints; -1 for a Python that is too old."""
+    result = runner.run([python, "-I", "-c", _PROBE], check=False, timeout=60)
+    return int(result.stdout) if result.rc == 0 else -1
+
+
+def _python(runner: Runner) -> str:
+    """The default one, which lasts longer, unless Ansible has another with a better cryptography."""
+    if other := interpreter.other():
+        return max(interpreter.DEFAULT, other, key=partial(_cryptography, runner))
+    return interpreter.DEFAULT if Path(interpreter.DEFAULT).exists() else sys.executable
+
+
+def _shebang(python: str) -> bytes:
+    return f"#!/usr/bin/env {python}\n".encode()
 
 
 def has_wrong_python(runner: Runner, path: str) -> bool:
     """Whether the program is installed, but with another Python than it would get now."""
     content = files.read_bytes(path)
-    return content is not None and not content.startswith(_shebang(runner)[0])
+    return content is not None and not content.startswith(_shebang(_python(runner)))
 
 
 def install(runner: Runner, path: str, encoded: str, *, needs_cryptography: bool = False) -> bool:
     """encoded: its content in Base64, without a shebang. Returns whether the file has changed."""
-    shebang, has_cryptography = _shebang(runner)
-    if needs_cryptography and not has_cryptography:
+    python = _python(runner)
+    if needs_cryptography and _cryptography(runner, python) <= 0:
         raise KubeopsError(
             f"{path} would not work, because the Python library cryptography is missing on this node",
             fix=interpreter.cryptography_fix(interpreter.other(), apt=bool(shutil.which("apt-get"))),
         )
-    content = shebang + base64.b64decode(encoded)
+    content = _shebang(python) + base64.b64decode(encoded)
     if files.read_bytes(path) == content:
         return False
     Path(path).parent.mkdir(mode=0o755, parents=True, exist_ok=True)
