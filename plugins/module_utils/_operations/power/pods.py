@@ -32,6 +32,9 @@ from .order import Pod
 RECORD = f"{paths.STATE}/stopped-pods.json"
 # Even after a hook that has used up the grace period.
 MINIMUM_GRACE_SECONDS = 2
+# A hook may wait for other replicas, which stop too. That of RabbitMQ's cluster operator would do so for a week
+# (its internal/resource/statefulset.go).
+HOOK_SECONDS = 300
 STORAGE_SECONDS = 120.0
 
 
@@ -107,7 +110,7 @@ def _stop_container(runtime: cri.Client, pod: Pod, deadline: float, container: c
 
     warnings = []
     try:
-        _run_hook(runtime, container, pod.hooks.get(container.name, {}), left())
+        _run_hook(runtime, container, pod.hooks.get(container.name, {}), min(left(), HOOK_SECONDS))
     except (KubeopsError, ValueError):  # the error may quote secrets of the hook
         warnings.append(f"The preStop hook of container {container.name} in pod {pod} did not finish.")
     began, grace = clock.monotonic(), left()

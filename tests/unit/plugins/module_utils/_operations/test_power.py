@@ -107,8 +107,29 @@ def test_a_failed_hook_then_the_container_then_sidecars_in_reverse(
     runtime.stderr_of.side_effect = KubeopsError("secret")
     warnings = pods.stop(runtime, [pods.Running(pod, cri.Sandbox("1", "a", "shop"), containers)], longest)
     stops = [call.stop_container(name, grace) for name in ("main", "log", "proxy")]
-    assert runtime.mock_calls == [call.stderr_of("main", ["flush"], grace), *stops]
+    assert runtime.mock_calls == [call.stderr_of("main", ["flush"], min(grace, 300)), *stops]
     assert warnings == ["The preStop hook of container main in pod shop/a did not finish."]
+
+
+@pytest.mark.parametrize(("grace", "waited", "to_exit"), [(604800, 300, 604500), (3600, 300, 3300), (30, 30, 2)])
+def test_a_hook_that_waits_for_stopped_peers_does_not_hold_up_the_stop(
+    monkeypatch: pytest.MonkeyPatch, grace: int, waited: int, to_exit: int
+) -> None:
+    elapsed = list[int]()
+
+    def hook(_container: str, _argv: list[str], seconds: int) -> str:
+        elapsed.append(seconds)
+        raise KubeopsError("timed out")
+
+    monkeypatch.setattr(pods.clock, "monotonic", lambda: sum(elapsed))
+    command = ["rabbitmq-upgrade", "await_online_quorum_plus_one", "-t", str(grace)]
+    main = {"name": "main", "lifecycle": {"preStop": {"exec": {"command": command}}}}
+    pod = order.parse(item(containers=[main], terminationGracePeriodSeconds=grace))
+    runtime = create_autospec(cri.Client, instance=True)
+    runtime.stderr_of.side_effect = hook
+    pods.stop(runtime, [pods.Running(pod, cri.Sandbox("1", "a", "shop"), [cri.Container(id="1", name="main")])], -1)
+    assert elapsed == [waited]
+    runtime.stop_container.assert_called_once_with("1", to_exit)
 
 
 def test_only_storage_of_stopped_pods_is_unmounted() -> None:
