@@ -5,18 +5,19 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Iterator, Sequence
+import math
+from collections import Counter, deque
+from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from functools import partial
 from http.client import responses
 from typing import Any
 
-from ..._core import paths
+from ..._core import clock, paths
 from ..._core.errors import KubeopsError, Refusal
 from ..._core.finding import some
-from ..._etcd import envelope
+from ..._etcd import envelope, usage
 from ..._etcd.gateway import Gateway, first_answer
 from ..._kube.api import CONFLICT, MERGE_PATCH, METADATA, NOT_FOUND, ApiClient, object_path
 from ..._kubeadm import api_service, cluster_probe, own_etcd, stored_configuration
@@ -29,8 +30,10 @@ THREADS = 4
 ROUNDS = 3
 # An admission webhook may take 30 s.
 WRITE_SECONDS = 35.0
-# A connection gives up after this many failures in a row, because each may take WRITE_SECONDS.
-MOST_FAILURES = 10
+# A rewrite gives up after failing for this long. A count would end it at the first namespace that a policy protects.
+FAILING_SECONDS = 300.0
+# A batch's share of the room below etcd's quota. The old revisions of two batches exist at once, in partly used pages.
+BATCH_SHARE = 0.25
 
 
 def observe(api: ApiClient) -> dict[str, Any]:
@@ -64,7 +67,7 @@ def record(api: ApiClient) -> None:
 
 def counted(api: ApiClient) -> dict[str, int]:
     """How many Secrets etcd has with each key. Finding none is not accepted as proof if the API lists some."""
-    found = dict(Counter(key for __, key in stored_secrets()))
+    found = dict(Counter(envelope.key_of(value) for __, value in _stored(_etcd())))
     if found:
         return found
     listed = api.request("/api/v1/secrets?limit=1", headers={"Accept": METADATA.format("List")})
@@ -77,40 +80,80 @@ def counted(api: ApiClient) -> dict[str, int]:
     return found
 
 
-def stored_secrets() -> Iterator[tuple[str, str]]:
-    """NAMESPACE/NAME and key of every Secret, from the etcd that this node's API server uses."""
+def _etcd() -> Gateway:
+    """The etcd in which this node's API server keeps Secrets."""
     flags = own_etcd.api_server()
     overrides = [override.partition("#") for override in flags.argument("etcd-servers-overrides").split(",")]
     own = next((servers.split(";") for resource, __, servers in overrides if resource == "/secrets"), None)
     identity = [flags.argument(f"etcd-{name}") for name in ("cafile", "certfile", "keyfile")]
-    etcd = first_answer([Gateway(url, *identity) for url in own or flags.argument("etcd-servers").split(",")])[0]
-    directory = "/".join(["", *filter(None, flags.argument("etcd-prefix", "registry").split("/")), "secrets"])
+    return first_answer([Gateway(url, *identity) for url in own or flags.argument("etcd-servers").split(",")])[0]
+
+
+def _stored(etcd: Gateway) -> Iterator[tuple[str, bytes]]:
+    """NAMESPACE/NAME and stored value of every Secret."""
+    prefix = own_etcd.api_server().argument("etcd-prefix", "registry")
+    directory = "/".join(["", *filter(None, prefix.split("/")), "secrets"])
     for key, value in etcd.below(directory.encode()):
-        yield key.decode()[len(directory) + 1 :], envelope.key_of(value)
+        yield key.decode()[len(directory) + 1 :], value
 
 
 def rewrite(api: ApiClient, key: str) -> int:
     """Rewrite Secrets until etcd has none with another key than this one; returns how many had another."""
-    first = left = _without(key)
+    etcd = _etcd()
+    first = left = _without(etcd, key)
     failures: list[str] = []
     for __ in range(ROUNDS):
         if left:
+            failures = []
             with ThreadPoolExecutor(THREADS) as pool:
-                shares = pool.map(partial(_touch, api), (left[start::THREADS] for start in range(THREADS)))
-                failures = [failure for share in shares for failure in share]
-            left = _without(key)
+                for batch in _batches(etcd, left):
+                    shares = pool.map(partial(_touch, api), (batch[start::THREADS] for start in range(THREADS)))
+                    failures += [failure for share in shares for failure in share]
+            left = _without(etcd, key)
     if left:
-        raise KubeopsError(
-            f"{len(left)} Secrets could not be rewritten with the key {key}; they are still readable",
-            seen=some(failures or left, 5),
-            fix="check the admission webhooks and policies for Secrets, and etcd's free space; create the namespace "
-            "of a Secret that has none; then run again",
-        )
+        raise _not_rewritten(f"{len(left)} Secrets", failures or [*left])
     return len(first)
 
 
-def _without(key: str) -> list[str]:
-    return [name for name, found in stored_secrets() if found != key]
+def _without(etcd: Gateway, key: str) -> dict[str, int]:
+    """The Secrets that have another key, with their sizes."""
+    return {name: len(value) for name, value in _stored(etcd) if envelope.key_of(value) != key}
+
+
+def _not_rewritten(subject: str, failures: Sequence[str]) -> KubeopsError:
+    return KubeopsError(
+        f"{subject} could not be rewritten with the current key; they are still readable",
+        seen=some(failures, 5),
+        fix="check the admission webhooks and policies for Secrets, and etcd's free space; create the namespace "
+        "of a Secret that has none; then run again",
+    )
+
+
+def _batches(etcd: Gateway, sizes: Mapping[str, int]) -> Iterator[list[str]]:
+    """Yield as many names at a time as etcd has room for, and compact it in between.
+
+    A rewritten Secret takes twice its space until then, and the API server keeps old revisions for 5 to 10 minutes
+    (k8s.io/apiserver/pkg/storage/etcd3/compact.go). The newest batch keeps them, so that slow watchers can catch up.
+    """
+    waiting, quota, previous = deque(sizes), etcd.quota(), 0
+    while waiting:
+        if previous:
+            etcd.compact(previous)
+        status = etcd.status()
+        previous = int(status["header"]["revision"])
+        # Any member raises the alarm, by the size of its own file (Available in etcd's server/storage/quota.go).
+        size = max([int(status["dbSize"]), *(member.db_size for member in etcd.statuses(etcd.members()))])
+        if quota and quota - size < usage.ROOM_SHARE * quota:  # a compaction copies pages, so it needs room too
+            raise KubeopsError(
+                "etcd is too close to its quota to rewrite more Secrets; all are still readable",
+                seen=f"its database has {usage.in_words(size)}, and its quota is {usage.in_words(quota)}",
+                fix="run maintain_etcd, or raise quota-backend-bytes; then run again",
+            )
+        batch, room = list[str](), BATCH_SHARE * (quota - size) if quota else math.inf
+        while waiting and room > 0:
+            batch.append(waiting.popleft())
+            room -= sizes[batch[-1]]
+        yield batch
 
 
 def _touch(api: ApiClient, names: Sequence[str]) -> list[str]:
@@ -119,14 +162,15 @@ def _touch(api: ApiClient, names: Sequence[str]) -> list[str]:
     The API server stores an unchanged object again if it was not read with the first key (origState.stale in
     GuaranteedUpdate, k8s.io/apiserver/pkg/storage/etcd3/store.go). A patch cannot undo a concurrent update.
     """
-    failures, in_a_row = list[str](), 0
+    failures, succeeded_at = list[str](), clock.monotonic()
     with closing(api.within(WRITE_SECONDS).kept()) as client:
         for name in names:
             failure = _patch(client, name)
             failures += [f"{name}: {failure}"] if failure else []
-            in_a_row = in_a_row + 1 if failure else 0
-            if in_a_row == MOST_FAILURES:
-                break
+            if not failure:
+                succeeded_at = clock.monotonic()
+            elif clock.monotonic() - succeeded_at >= FAILING_SECONDS:
+                raise _not_rewritten("the remaining Secrets", failures)
     return failures
 
 

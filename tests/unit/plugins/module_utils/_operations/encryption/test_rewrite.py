@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube import api
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.encryption import cluster
 from ansible_collections.kubeops.cluster.plugins.module_utils._pki import issue
@@ -60,3 +61,28 @@ def test_throttling_is_waited_for_and_a_lost_connection_is_replaced(
     assert len({port for __, port in seen[:4]}) == 1
     assert failures[0] == "ns/b: HTTP 403 Forbidden"
     assert [failure.partition(":")[0] for failure in failures] == ["ns/b", "ns/c"]
+
+
+@pytest.mark.parametrize(
+    ("failure", "seconds", "tried"),
+    [("HTTP 403 Forbidden", 0.01, 200), ("HTTP 500 Internal Server Error", 1, 200), ("timed out", 30, 10)],
+)
+def test_only_slow_failures_keep_later_namespaces_from_being_rewritten(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, failure: str, seconds: float, tried: int
+) -> None:
+    seen = list[str]()
+
+    def patch(_api: api.ApiClient, name: str) -> str:
+        seen.append(name)
+        return failure if name.startswith("billing/") else ""
+
+    monkeypatch.setattr(cluster, "_patch", patch)
+    monkeypatch.setattr(clock, "monotonic", lambda: len(seen) * seconds)
+    names = [f"{namespace}/{number}" for namespace in ("billing", "shop") for number in range(100)]
+    client = api.ApiClient("https://127.0.0.1:1", *certificates(tmp_path))
+    if tried == len(names):
+        assert len(cluster._touch(client, names)) == 100
+    else:
+        with pytest.raises(KubeopsError, match="could not be rewritten"):
+            cluster._touch(client, names)
+    assert seen == names[:tried]
