@@ -229,6 +229,18 @@ def test_a_retained_volume_is_recreated_but_never_taken_from_another_claim(shop:
     shop.wait_bound()
 
 
+def test_a_claim_that_was_created_again_without_its_retained_volume_is_refused(shop: Shop) -> None:
+    shop.snapshot()
+    shop.delete(CLAIM, "Secret")
+    (claim,) = (body for body in objects(shop.name) if body["kind"] == CLAIM)
+    shop.create({**claim, "spec": {**claim["spec"], "volumeName": "empty"}})
+    with pytest.raises(Refusal, match=f"without its data, which is in the retained volume {shop.name}"):
+        shop.restore()
+    shop.delete(CLAIM)
+    shop.restore()
+    shop.wait_bound()
+
+
 def test_a_claim_whose_storage_was_deleted_asks_for_a_new_volume(shop: Shop) -> None:
     shop.patch(VOLUME, spec={"persistentVolumeReclaimPolicy": "Delete"})
     shop.snapshot()

@@ -112,11 +112,24 @@ class Plan:
         if not fields:
             return Item(entry, model.SAME)
         item = Item(entry, model.DIFFERS, notes=[some(fields, FIELDS_SHOWN)])
+        if entry.key.kind == model.CLAIM and "spec.volumeName" in fields:
+            item.obstacle = self._without_its_data(entry.key)
         if self._overwrite and entry.key.kind in (model.VOLUME, model.CLAIM):
             item.notes.append("volumes and claims are never overwritten")
         elif self._overwrite:
             item.action = model.REPLACE
         return item
+
+    def _without_its_data(self, claim: Key) -> str:
+        """A GitOps controller or a StatefulSet creates a deleted claim again, and that gets an empty volume."""
+        name = self.store.body(claim)["spec"].get("volumeName")
+        volume = self.live.api.get(object_path("persistentvolumes", name)) if name else None
+        if not (volume and rules.retained(volume) and _holder(volume) == claim):
+            return ""
+        return (
+            f"it was created again without its data, which is in the retained volume {name}. Save what has been "
+            "written since, stop its pods and whatever creates it, and delete the claim"
+        )
 
     def _leave_to_operators(self) -> None:
         """Skip custom resources that have finished, or that their controller creates. Asking for one by name wins."""
@@ -179,8 +192,7 @@ class Plan:
             self._emptied.add(claim.entry.key)
             claim.notes.append(f"its volume {key.name} was deleted, so it gets {self._new_volume(claim.entry.key)}")
             return
-        reference = current["spec"].get("claimRef") or {}
-        holder = Key(model.CLAIM, reference.get("namespace", ""), reference.get("name", ""))
+        reference, holder = current["spec"].get("claimRef") or {}, _holder(current)
         if reference and holder != claim.entry.key:
             claim.obstacle = f"its volume {key.name} now belongs to {holder}"
         elif rules.terminating(current) or (reference.get("uid") and not rules.retained(current)):
@@ -229,6 +241,11 @@ class Plan:
                 yield f"it gets no owner, so that {kind} {owner['name']} can adopt it"
             elif not (planned and planned.action) and not self.live.owner_uid(owner, key.namespace):
                 yield f"its owner {kind} {owner['name']} is gone, so that reference is removed"
+
+
+def _holder(volume: Body) -> Key:
+    reference = volume["spec"].get("claimRef") or {}
+    return Key(model.CLAIM, reference.get("namespace", ""), reference.get("name", ""))
 
 
 def _skip(item: Item, note: str) -> None:

@@ -40,6 +40,8 @@ WORKLOADS = (
     POD, JOB, "CronJob.batch", "DaemonSet.apps", "Deployment.apps", "ReplicaSet.apps", "ReplicationController",
     "StatefulSet.apps",
 )  # fmt: skip
+# It holds no data, and its controller's admission webhook may be among the workloads.
+INGRESS = "Ingress.networking.k8s.io"
 # These could reject the other objects: a quota until its usage is computed, a webhook until its pods run.
 LAST = ("ResourceQuota", "APIService.apiregistration.k8s.io")
 ADMISSION_GROUP = ".admissionregistration.k8s.io"
@@ -63,7 +65,7 @@ def rank(kind: str, *, custom: bool) -> int:
         return FIRST.index(kind)
     if kind in LAST or kind.endswith(ADMISSION_GROUP):
         return LAST_RANK
-    return CUSTOM_RANK if custom else WORKLOAD_RANK if kind in WORKLOADS else DATA_RANK
+    return CUSTOM_RANK if custom or kind == INGRESS else WORKLOAD_RANK if kind in WORKLOADS else DATA_RANK
 
 
 def owners(body: Body) -> list[Body]:

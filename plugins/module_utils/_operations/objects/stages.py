@@ -121,6 +121,11 @@ def _plan(api: ApiClient, options: Options) -> Plan:
 
 def _verify(after: Plan) -> list[str]:
     """Return warnings. Objects may differ right away, because controllers and admission webhooks change them."""
+    if blocked := [
+        f"{key} ({item.obstacle})" for key, item in after.items.items() if item.obstacle and not item.action
+    ]:
+        fix = "remove the cause, then run again"
+        raise KubeopsError("the cluster has changed during the restore", some(blocked), fix, {"changed": True})
     gone = [item.entry.key for item in after.steps if item.action == model.CREATE]
     if missing := [str(key) for key in gone if not rules.replaceable(after.store.body(key))]:
         fix = "stop the controller that deletes them, such as a GitOps tool that prunes; then run again"
