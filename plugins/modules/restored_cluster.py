@@ -91,7 +91,7 @@ before:
     - C(dns_cache) says whether the kubelet uses the DNS cache.
     - C(network_policies) says whether the NetworkPolicy controller has run on the node.
     - C(node_networks) has the pod CIDRs of each Node, and whether a migration has labelled it.
-    - C(cilium) has the C(version) of a Cilium that the restore can keep, and is otherwise empty.
+    - C(cilium) has the C(version) of a Cilium that the restore can keep, and whether it runs C(without_proxy).
     - C(uid) is that of the namespace C(kube-system).
   returned: with V(observed) and V(saved)
   type: dict
@@ -150,7 +150,7 @@ def _observed(module: AnsibleModule) -> dict[str, Any]:
     keys = {"access": list(found.access), "revoked": before.revoked(), "uid": found.uid}
     network: dict[str, Any] = {"network": before.network(), "dns_cache": before.uses_dns_cache()}
     network["network_policies"] = Path(policy_manifest.STATE).exists()
-    network["cilium"] = {"version": found.cilium["version"]} if found.cilium else {}
+    network["cilium"] = {key: found.cilium[key] for key in ("version", "without_proxy") if key in found.cilium}
     network["node_networks"] = {name: nodes.network(node) for name, node in found.nodes.items()}
     return {
         "changed": saving,

@@ -32,6 +32,7 @@ from .load import items
 from .migration import said
 from .plain_kubeadm import PlainCluster
 from .test_adoption import adopt
+from .test_migrate_to_cilium import has_proxy
 from .test_reset import CONFIRMED
 
 pytestmark = FULL_ONLY
@@ -240,17 +241,17 @@ class TestUpgrade:
         def running() -> list[list[str]]:
             return [old.containers(node, "cilium-agent") for node in old.nodes()]
 
-        before = running(), agents(old), revisions(old)
+        before = running(), agents(old), revisions(old), has_proxy(old)
         restore(old)
         new_pods_work(old)
-        assert all(before[0]) and (running(), agents(old), revisions(old)) == before
+        assert all(before[0]) and (running(), agents(old), revisions(old), has_proxy(old)) == before
         assert not create(old).changed_hosts
 
     def test_without_an_api_server_the_snapshots_version_returns(self, old: Cluster) -> None:
         nodes = list(old.nodes())
         for node in (name for name in nodes if name.startswith("cp")):
-            old.sh(node, "rm -r /var/lib/etcd/member/wal")
-            old.stop_container(node, "etcd")
+            old.sh(node, "dd if=/dev/zero of=/var/lib/etcd/member/snap/db bs=8k count=1 conv=notrunc")
+            old.sh(node, "pkill -9 -x etcd", check=False)
         restore(old)
         assert agents(old) == [cilium.versions()[0]] * len(nodes)
         new_pods_work(old)

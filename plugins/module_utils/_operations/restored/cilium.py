@@ -20,8 +20,9 @@ from ..._etcd.gateway import Gateway, first_answer
 from ..._health.diagnosis.cilium.model import CONTAINER, HOST_VARIABLE, OPERATOR, PORT_VARIABLE
 from ..._health.system_objects.model import Item, Key
 from ..._host import static_pods
-from ..._kube import api_object, static_pod
-from ..._kube.api import ApiClient
+from ..._kube import api_object, static_pod, workload
+from ..._kube.api import ApiClient, config_map_data, object_path
+from ..._kubeadm.addons import KUBE_PROXY, NAMESPACE
 from ..._kubeadm.local_health import API_SERVER
 from ..._network.cni import compatibility
 from ..._network.cni.installed import direct_endpoints
@@ -32,6 +33,14 @@ NAMES = ("cilium", "hubble", "clustermesh-apiserver")
 # The snapshot's surplus objects of these resources are deleted. secrets: only the revisions of the release.
 REPLACED = ("secrets", "pods", "controllerrevisions", "replicasets", "deployments", "daemonsets")
 ACCESS = ("roles", "rolebindings")
+# Those of kubeadm's add-on, except its pods (cmd/kubeadm/app/phases/addons/proxy/proxy.go). The DaemonSet is the last.
+PROXY_KEYS = (
+    b"/registry/clusterrolebindings/kubeadm:node-proxier",
+    *(
+        f"/registry/{resource}/{NAMESPACE}/{KUBE_PROXY}".encode()
+        for resource in (*ACCESS, "serviceaccounts", "configmaps", "daemonsets")
+    ),
+)
 
 
 def etcd() -> Gateway:
@@ -61,8 +70,14 @@ def read(api: ApiClient) -> dict[str, Any]:
     """What keep needs. Empty if Cilium is missing, broken or unreadable."""
     with suppress(KubeopsError):
         for agent in filter(works, agents(api)):
-            return copy(etcd(), agent)
+            found = copy(etcd(), agent)
+            return found and {**found, "without_proxy": _has_replaced_proxy(api, found["namespace"])}
     return {}
+
+
+def _has_replaced_proxy(api: ApiClient, namespace: str) -> bool:
+    replaces = config_map_data(api, "cilium-config", namespace).get("kube-proxy-replacement") == "true"
+    return replaces and not api.get(object_path("daemonsets", KUBE_PROXY, NAMESPACE, workload.APPS))
 
 
 def copy(source: Gateway, agent: Item) -> dict[str, Any]:
@@ -107,14 +122,30 @@ def stored_version(daemon_set: bytes) -> str:
 
 
 def keep(target: Gateway, saved: Mapping[str, Any]) -> bool:
-    """Write the copy if the restored agents differ. Their DaemonSet comes last, so a repeated call finishes the job."""
+    """Write the copy if the restored agents differ, or have a kube-proxy that they have replaced since.
+
+    The DaemonSets come last, so a repeated call finishes the job.
+    """
     values = {key: base64.b64decode(text) for key, text in saved["values"].items()}
     restored = target.get(saved["key"].encode())
-    if not restored or identity(restored) == identity(values[saved["key"]]):
+    surplus_proxy = saved.get("without_proxy") and target.get(PROXY_KEYS[-1])
+    if not restored or (identity(restored) == identity(values[saved["key"]]) and not surplus_proxy):
         return False
     for key in dict(_values(target, saved["namespace"], saved["release"])).keys() - values.keys():
         if key.split("/")[2] in REPLACED:
             target.delete(key.encode())
     for key in sorted(values, key=saved["key"].__eq__):
         target.put(key.encode(), values[key])
+    if surplus_proxy:
+        _delete_proxy(target)
     return True
+
+
+def _delete_proxy(target: Gateway) -> None:
+    """Also its pods, which the kubelets would start before the garbage collector deletes them."""
+    directory = f"/registry/pods/{NAMESPACE}"
+    pods = [
+        key for key, __ in target.below(directory.encode()) if key.startswith(f"{directory}/{KUBE_PROXY}-".encode())
+    ]
+    for key in (*pods, *PROXY_KEYS):
+        target.delete(key)

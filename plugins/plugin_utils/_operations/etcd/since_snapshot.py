@@ -18,6 +18,7 @@ from ....module_utils._core.runner import Programs, Runner
 from ....module_utils._etcd import bolt, packing
 from ....module_utils._etcd.identity import fingerprints
 from ....module_utils._kubeadm import cluster_configuration
+from ....module_utils._kubeadm.addons import KUBE_PROXY
 from ....module_utils._network.cni.compatibility import cilium_needed
 from ....module_utils._operations.rebuild import stored
 from ....module_utils._operations.restored import access, cilium, settings, trust
@@ -92,11 +93,17 @@ def changes(host: Host, *, path: str, seen: PerHost, network: Result) -> dict[st
         reasons.append(f"Updated afterwards, if the snapshot differs: {' and '.join(network['kept'])}")
         lines.append(f"{reasons[-1]}.")
     if kept := next((node["cilium"] for node in known if node.get("cilium")), None):
-        reasons.append(f"Kept, if the snapshot has another version or API address: Cilium {kept['version']}".rstrip())
+        differs = (
+            "kube-proxy, another version or API address"
+            if kept.get("without_proxy")
+            else "another version or API address"
+        )
+        reasons.append(f"Kept, if the snapshot has {differs}: Cilium {kept['version']}".rstrip())
         lines.append(f"{reasons[-1]}.")
     elif not (host.get("cni_force_conflicts") and host.yes("cni_force_conflicts")):
         refuse_failing_cilium(values, [machine.get("kernel", "") for machine in installed])
-    if edited := from_snapshot(values, before):
+    replaced = KUBE_PROXY if kept and kept.get("without_proxy") else ""
+    if edited := [name for name in from_snapshot(values, before) if name != replaced]:
         lines.append(EDITED.format(", ".join(edited)))
     granted = () if host.yes("etcd_restore_other_cluster") else present_access(values, before)
     if revoked := access.revoked((key.decode() for key in values), granted):

@@ -42,7 +42,10 @@ def daemon_set(tag="v1.20.6", host="10.73.113.11", debug="false"):
 
 
 class Etcd(dict):
-    put, delete = dict.__setitem__, dict.pop
+    put = dict.__setitem__
+
+    def delete(self, key):
+        return self.pop(key, None)
 
     def below(self, directory):
         return [(key, value) for key, value in self.items() if key.startswith(directory + b"/")]
@@ -69,6 +72,16 @@ def test_cilium_is_kept_for_another_image_or_address(snapshot, kept):
     assert cilium.keep(restored, saved) is kept
     assert restored == (cluster(2, daemon_set()) if kept else cluster(1, snapshot))
     assert not cilium.keep(restored, saved)
+
+
+@pytest.mark.parametrize("without_proxy", [True, False])
+def test_a_kube_proxy_that_was_replaced_does_not_return(without_proxy):
+    proxy = dict.fromkeys((*cilium.PROXY_KEYS, b"/registry/pods/kube-system/kube-proxy-x2x9k"), b"old")
+    restored = Etcd({**cluster(1, daemon_set()), **proxy})
+    expected = cluster(2, daemon_set()) if without_proxy else dict(restored)
+    saved = {**cilium.copy(cluster(0, daemon_set()), AGENT), "without_proxy": without_proxy}
+    assert [cilium.keep(restored, saved) for __ in range(2)] == [without_proxy, False]
+    assert restored == expected
 
 
 @pytest.mark.parametrize(("ready", "nodes", "works"), [(2, 2, True), (1, 2, True), (1, 3, False), (0, 0, False)])
