@@ -62,7 +62,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import files, paths
 from ..module_utils._core.module_call import run_module
-from ..module_utils._etcd import identity, ondisk, snapshot_store
+from ..module_utils._etcd import identity, ondisk, restore_mark, snapshot_store
 from ..module_utils._host import static_pods
 from ..module_utils._host.systemd import hold
 from ..module_utils._kube.static_pod import StaticPod, parse
@@ -84,6 +84,7 @@ def run(module: AnsibleModule) -> dict[str, Any]:
         "held": hold.is_held("kubelet") or hold.is_held("etcd"),
         "member": ondisk.member(flags, data_dir),
         "data": data.as_dict(),
+        "clock_revision": restore_mark.by_the_clock(),
         "kubernetes_cas": list(identity.fingerprints(files.read_bytes(params["ca_file"]) or b"")),
         "encryption_keys": encryption.readable(parse(static_pods.manifest_text("kube-apiserver"))),
         "newest_snapshot": newest,

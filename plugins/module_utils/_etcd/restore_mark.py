@@ -12,12 +12,18 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from .._core import files
+from .._core import clock, files
 
 MARK = "restored.json"
 BUMP = 1_000_000_000  # revisions that a restore adds by default
 # A lead of more revisions comes from a restore. Less than the bump, because the other members may accept writes too.
 RESTORE_LEAD = BUMP // 2
+REVISIONS_PER_SECOND = 1_000_000
+
+
+def by_the_clock() -> int:
+    """Return a revision that outruns all that clients have seen, also those of a restore that no disk remembers."""
+    return int(clock.now().timestamp()) * REVISIONS_PER_SECOND
 
 
 def untouched(data_dir: str) -> dict[str, Any]:

@@ -91,8 +91,8 @@ argument_specs:
         type: int
         default: 1000000000
         description:
-          - Amount to add to the highest known revision, from the snapshot, the members' disks and this cluster's other
-            snapshots. If all disks are lost, it must exceed the number of writes since the newest known snapshot.
+          - Amount to add to the highest revision on the members' disks. If these are lost or older than a snapshot, it is
+            added to the time in microseconds.
       etcd_restore_certificates:
         type: bool
         default: true

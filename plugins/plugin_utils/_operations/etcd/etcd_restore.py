@@ -300,12 +300,16 @@ def refuse_missing_keys(host: Host, verified: Result, disks: PerHost) -> None:
         )
 
 
-def above(host: Host, disks: PerHost, stopped: PerHost, controller: Sequence[Result]) -> int:
-    """Return the highest revision that clients may have seen. A running member's is read once it is stopped."""
+def above(host: Host, disks: PerHost, stopped: PerHost, controller: Sequence[Result], restored: int) -> int:
+    """Return the highest revision that clients may have seen. A running member's is read once it is stopped.
+
+    restored: the snapshot's revision. Disks that are behind a snapshot were lost, damaged or bootstrapped anew.
+    """
     looked = [results[name] for results in (disks, stopped) for name in hosts(host)]
-    served = [int((result.get("data") or {}).get("served_revision", 0)) for result in looked]
+    served = max(int((result.get("data") or {}).get("served_revision", 0)) for result in looked)
     snapshots = known_snapshots(host, disks, controller)
-    return max(served + [int((snapshot["manifest"] or {}).get("revision", 0)) for snapshot in snapshots])
+    saved = max([restored, *(int((snapshot["manifest"] or {}).get("revision", 0)) for snapshot in snapshots)])
+    return served if served >= saved else max(saved, *(result.get("clock_revision", 0) for result in looked))
 
 
 def restore(
@@ -322,7 +326,8 @@ def restore(
     member = own(host)
     if not member or (host["ansible_check_mode"] and any(copy.get("changed") for copy in copied)):
         return None
-    digest, revision = verified["verification"]["sha256"], above(host, disks, stopped, controller)
+    digest = verified["verification"]["sha256"]
+    revision = above(host, disks, stopped, controller, verified["verification"]["revision"])
     path = _path(host, fetched)
     return {
         "snapshot": f"{DIRECTORY}/{decrypted.name(path) if _key_stays(verified, path) else PurePosixPath(path).name}",

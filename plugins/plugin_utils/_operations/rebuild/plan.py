@@ -10,10 +10,10 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import PurePosixPath
 from typing import Any, TypedDict
 
-from ....module_utils._core import clock, paths
+from ....module_utils._core import paths
 from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import some
-from ....module_utils._etcd import access
+from ....module_utils._etcd import access, restore_mark
 from ....module_utils._host.hardening import profiles
 from ....module_utils._kubeadm import backup_traits, cluster_configuration, encryption
 from ....module_utils._kubeadm.plan import INIT
@@ -34,7 +34,6 @@ MIGRATED = (
     "Reinstall the workers that migrate_cluster has changed since that backup. Afterwards, run migrate_cluster again, "
     "and get newer objects back with restore_objects"
 )
-REVISIONS_PER_SECOND = 1_000_000
 
 
 class Plan(TypedDict):
@@ -191,8 +190,7 @@ def decide(host: Host, *, backup: Backup, observed: PerHost, later: Later = hist
         "members": restored,
         "marked": unique(nodes, [] if survivors else members),
         "empty_workers": [name for name in host.group("workers") if name in seen and not seen[name]["joined"]],
-        # Clients may have seen the revisions of a later restore, which no disk remembers. The clock outruns them.
-        "above_revision": int(clock.now().timestamp()) * REVISIONS_PER_SECOND,
+        "above_revision": restore_mark.by_the_clock(),
         "hardening": profiles.strongest(node["hardening"] for node in seen.values()),
         "changes": list(_changes(host, backup, first, restored, retired)),
         "shown": [

@@ -204,7 +204,7 @@ def test_only_a_time_excuses_later_snapshots(place: str, wanted: str, message: s
 
 def test_every_restore_makes_another_cluster_above_all_that_clients_have_seen() -> None:
     disk = {**snapshots([(2026, 60)]), "data": {"served_revision": 70}, "kubernetes_cas": []}
-    verified = {"verification": {"sha256": "0123456789abcdef"}}
+    verified = {"verification": {"sha256": "0123456789abcdef", "revision": 50}}
     given: dict[str, Any] = {
         "verified": verified,
         "controller": [],
@@ -217,6 +217,15 @@ def test_every_restore_makes_another_cluster_above_all_that_clients_have_seen() 
         assert (wanted["above_revision"], wanted["cluster_token"]) == (revision, f"prod-0123456789ab-{revision}")
     unforeseen = seen_by(ROLE, {"cp1": {}}, **ASKED, ansible_check_mode=True)
     assert etcd_restore.restore(unforeseen, stopped=NO_RESULTS, **given) is None
+
+
+@pytest.mark.parametrize(
+    ("data", "expected"),
+    [({"damage": "invalid database"}, 10**15), ({"served_revision": 3}, 10**15), ({"served_revision": 60}, 60)],
+)
+def test_the_clock_replaces_disks_that_have_forgotten_an_earlier_restore(data: dict[str, Any], expected: int) -> None:
+    disks = {"cp1": {**snapshots([(2026, 60)]), "data": data, "clock_revision": 10**15}}
+    assert etcd_restore.above(seen_by(ROLE, {"cp1": {}}, **ASKED), disks, NO_RESULTS, [], 50) == expected
 
 
 def test_one_host_that_failed_stops_all() -> None:
