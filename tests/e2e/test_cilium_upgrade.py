@@ -53,6 +53,10 @@ spec:
   endpointSelector: {matchLabels: {app: absent}}
   ingress: [{fromEntities: [cluster]}]
 """
+# A running etcd would write a meta page again.
+DESTROY_DATABASE = """
+pkill -STOP -x etcd; dd if=/dev/zero of=/var/lib/etcd/member/snap/db bs=8k count=1 conv=notrunc; pkill -KILL -x etcd
+"""
 OLD_FIELD = {"path": "/spec/versions/0/schema/openAPIV3Schema/properties/description", "value": {"type": "string"}}
 
 
@@ -248,10 +252,10 @@ class TestUpgrade:
         assert not create(old).changed_hosts
 
     def test_without_an_api_server_the_snapshots_version_returns(self, old: Cluster) -> None:
+        """No disk remembers the revision of the restore before it."""
         nodes = list(old.nodes())
         for node in (name for name in nodes if name.startswith("cp")):
-            old.sh(node, "dd if=/dev/zero of=/var/lib/etcd/member/snap/db bs=8k count=1 conv=notrunc")
-            old.sh(node, "pkill -9 -x etcd", check=False)
+            old.sh(node, DESTROY_DATABASE)
         restore(old)
         assert agents(old) == [cilium.versions()[0]] * len(nodes)
         new_pods_work(old)
