@@ -97,7 +97,8 @@ security_fixes:
   - containerd - new clusters get the newest release from Docker's repository, which no longer publishes fixes for 2.3.
     To move an existing cluster from Docker's 2.3, set ``kubeops_container_runtime_version`` and run ``patch_nodes``.
   - diagnose_cluster - the archive and the findings could show passwords from logged commands and from the settings of
-    system pods. If you have shared an archive, search it for such passwords.
+    system pods, and applications' termination messages and probe output. If you have shared an archive, search it for
+    passwords.
   - encrypt_secrets - unencrypted Secrets stayed in etcd's database and write-ahead log. The playbook now removes them,
     and names the backups and copies that still have some.
 major_changes:
@@ -150,6 +151,26 @@ minor_changes:
     newest patch release.
   - Versions - ``build_bundle`` takes containerd 2.3.9 and runc 1.5.4.
 bugfixes:
+  - restore_etcd - if etcd's disks were lost after a restore or rebuild, the next restore could go back to a revision
+    that clients had seen. Kubelets and controllers then missed every change. The revision now follows the clock, and
+    has 16 digits, if no disk has the last one.
+  - restore_objects - it succeeded although a claim had been created again without its retained volume. That is now
+    refused. An Ingress could not be restored together with its admission webhook.
+  - encrypt_secrets - rewriting many Secrets could exceed etcd's quota, and Secrets that a policy protects kept all later
+    ones from being rewritten.
+  - Upgrades, patches and migrations - nodes were drained while an admission webhook rejected new pods, and so was the
+    only pod of a webhook that intercepts its own creation.
+  - Upgrades and patches - they were refused for a dead webhook that selects no pod, and for a kubelet's expired
+    self-signed certificate. A cordoned worker counted as capacity for a batch.
+  - Timers - they ran in the first ``python3`` in ``PATH``, which could lack ``cryptography``. The renewal timer did not
+    finish the restarts of a failed run. No backup was pruned during a migration of the pod network.
+  - Rehearsals - they failed with an admission webhook for ClusterRoles, and reported timeouts as unreadable objects.
+    Like runtime migrations, they could fill a disk beyond the kubelet's eviction threshold.
+  - Migrations - a change of the runtime is refused if a pod uses an image that only the old runtime has.
+  - stop_cluster - a preStop hook that waits for other replicas, such as RabbitMQ's, could hold the run for a week. A hook
+    now gets at most five minutes.
+  - Diagnosis - admission policies and a missing image hid the faults of nodes and the pod network. One slow response of
+    a webhook got the advice to bypass it, and a binding with a parameter for each namespace the advice to delete it.
   - Backups - snapshots could fill etcd's disk, after which every backup failed. Old snapshots are now pruned early if
     the kubelet would evict pods, and a snapshot must leave etcd the database's size plus 384 MiB.
   - Load balancer - at ``load_balancer_max_connections``, haproxy failed keepalived's check, so the virtual address
