@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import pytest
 import yaml
-from ansible_collections.kubeops.cluster.plugins.module_utils._operations.objects import operators
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.objects import operators, rules
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.objects.references import References
 
 from tests.shop import Body, manifest
@@ -61,3 +61,10 @@ def test_finished(kind: str, content: str, finished: bool) -> None:
 )
 def test_references(kind: str, spec: str, expected: str) -> None:
     assert ", ".join(map(str, REFERENCES.of(parsed(kind, f"spec: {{{spec}}}")))) == expected
+
+
+def test_data_precedes_workloads_and_an_ingress_follows_them() -> None:
+    """The admission webhook for Ingresses may be one of the workloads."""
+    kinds = ["PersistentVolumeClaim", "Secret", "Deployment.apps", "Ingress.networking.k8s.io", "ResourceQuota"]
+    ranks = [rules.rank(kind, custom=False) for kind in kinds]
+    assert ranks == sorted(set(ranks))
