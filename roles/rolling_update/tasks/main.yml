@@ -150,7 +150,9 @@
 
     - name: Note the result
       ansible.builtin.set_fact:
-        __rolling_update_result: "{{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade.py:outcome').result }}"
+        __rolling_update_result: >-
+          {{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade.py:outcome',
+                    done=__rolling_update_done | default({}), migration=__migrate_cluster_outcome | default({})).result }}
       run_once: true
   always:
     - name: Release the cluster lock

@@ -372,12 +372,12 @@ def hop_end(host: Host, *, run: Participants) -> dict[str, Any]:
     return {"all": everyone, "version": hops(host)[0]["to"] if everyone and not waiting else ""}
 
 
-def outcome(host: Host) -> Outcome:
+def outcome(host: Host, *, done: Result, migration: Result) -> Outcome:
     """How a run that has reached its end is recorded. Without a step, nodes that stay cordoned count as failed."""
-    done, offline = host.get("__rolling_update_done") or {}, host.get(observed.OFFLINE) or {}
+    offline = host.get(observed.OFFLINE) or {}
     if not done.get("all", not offline.get("hosts")):
         return {"result": "failed"}
-    return {"result": "succeeded" if (host.get("__migrate_cluster_outcome") or {}).get("finishes", True) else "paused"}
+    return {"result": "succeeded" if migration.get("finishes", True) else "paused"}
 
 
 def refuse_short(host: Host) -> None:

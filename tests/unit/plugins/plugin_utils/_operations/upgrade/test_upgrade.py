@@ -465,10 +465,5 @@ def test_only_a_finished_worker_downloads_nothing(name: str, kubelet: str, downl
     ],
 )
 def test_the_result_of_a_run(done: Any, offline: list[str], migration: Any, result: str) -> None:
-    registered = {
-        "__rolling_update_done": done,
-        "__rolling_update_offline": {"hosts": offline},
-        "__migrate_cluster_outcome": migration,
-    }
-    here = host(**{name: value for name, value in registered.items() if value})
-    assert upgrade.outcome(here) == {"result": result}
+    here = host(__rolling_update_offline={"hosts": offline})
+    assert upgrade.outcome(here, done=done or {}, migration=migration or {}) == {"result": result}

@@ -206,8 +206,11 @@ def test_only_a_binding_that_has_lost_its_one_parameter_is_removed(reference, re
     assert rules_job.admit(culprit, NO_PARAMETER).command.repairs == removed
 
 
+COLLECTED = clock.now()
+
+
 def pod(phase="Running", age=3600, restarts=0, **state):
-    created = (clock.now() - timedelta(seconds=age)).isoformat()
+    created = (COLLECTED - timedelta(seconds=age)).isoformat()
     containers = [{"name": "web", "state": state, "restartCount": restarts}]
     status = {"phase": phase, "conditions": [{"type": "Ready", "status": "False"}], "containerStatuses": containers}
     return {"metadata": {"name": "web-1", "creationTimestamp": created}, "spec": {}, "status": status}
@@ -245,7 +248,8 @@ def without_endpoints(address="10.96.0.9", pods=(), replicas=1, stopped=0):
         ({}, 1),
     ],
 )
-def test_services_that_need_no_endpoints(service, findings):
+def test_services_that_need_no_endpoints(service, findings, monkeypatch):
+    monkeypatch.setattr(clock, "now", lambda: COLLECTED)
     assert len(without_endpoints(**service)) == findings
 
 
