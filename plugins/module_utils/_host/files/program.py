@@ -18,7 +18,7 @@ from ..._core.runner import Runner
 # Prints the major version of cryptography, up to the oldest supported one; 0 without it.
 _PROBE = """\
 import importlib.util, sys
-assert sys.version_info >= (3, 9)
+if sys.version_info < (3, 9): sys.exit(1)
 version = __import__("cryptography").__version__ if importlib.util.find_spec("cryptography") else "0"
 print(min(36, int(version.split(".")[0])))
 """
